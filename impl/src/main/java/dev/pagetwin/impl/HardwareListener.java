@@ -23,13 +23,13 @@ public interface HardwareListener {
 
     // ---- dynamic tag storage
 
-    /** Tags of the page were written though no tag storage is reserved for it. */
+    /** Tags of the page were written, though its tag storage was neither reserved nor set aside at boot. */
     default void tagsWrittenWithoutStorage(@PfnNo int pfn) {}
 
     /** Some or all tags of a page with reserved tag storage were written, through the cache. */
     default void tagsWrittenInStorage(@PfnNo int pfn) {}
 
-    /** Data was written to the frame, through the cache. */
+    /** Data was written to the frame, through the cache. May also be reported ahead of a write, for a free frame. */
     default void dataWritten(@PfnNo int frame) {}
 
     /** The data cache lines of a block were cleaned and invalidated. */

@@ -163,8 +163,8 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Acts like memory pressure on tag storage, the memory for MTE tags: each block of it that holds no tags becomes
-     * available for data again. If the design keeps such a block, {@code report} gets a description of that block.
+     * Acts like memory pressure on tag storage, the memory for MTE tags: if the design has a {@code reclaim} hook,
+     * asks it to release each block that holds no tags. {@code report} gets a description of each that it keeps.
      */
     public void reclaimTagStorage(Consumer<String> report) {
         core.storage.reclaimIdleBlocks(report);

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  *       in any PTE of the block.
  *   <li>With <em>dynamic tag storage</em>, the tags of a page lie in a <em>tag storage block</em>, a group of frames
  *       that can hold either tags or data. The kernel must <em>reserve</em> the block before it stores tags there. If
- *       a page has tags but no reserved block yet, the page is <em>parked</em>: its tags wait in a table keyed by PFN.
+ *       a page has tags but no tag storage yet, the page is <em>parked</em>: its tags wait in a table keyed by PFN.
  * </ul>
  */
 public final class KernelView {
@@ -254,7 +254,7 @@ public final class KernelView {
         return k.frames.tag(pfn, granule);
     }
 
-    /** Whether tag storage is reserved for the page. */
+    /** Whether tag storage is reserved for the page. Always false without dynamic tag storage. */
     public boolean hasReservedTagStorage(@PfnNo int pfn) {
         return k.storage.isDynamic() && k.frames.reserved(pfn);
     }

@@ -30,7 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A block with users holds their tags. When its last user is freed, it is lent again.
  * </ul>
  *
- * <p>A kernel may also be configured to stop lending earlier: see {@link #unavailableForData}.
+ * <p>A kernel may also be configured to stop lending earlier: see {@link #unavailableForData}. If it never lends
+ * ({@link Claim#ALWAYS}), a data page needs no reservation.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface TagStorageQueries {

@@ -79,7 +79,7 @@ public interface ArchEnv {
      * Asks whether an allocation succeeds, and allocates nothing itself. Call it wherever a kernel would allocate, be
      * it a buffer for one page's tags, a table or a node. The checker injects failures here: the {@code tagalloc}
      * argument of a step makes the nth call fail, or all calls from the nth on. Allowed only in hooks that can report a
-     * failed save, and in {@link ArchHooks#swapCacheDropped}.
+     * failed save, in {@link ArchHooks#swapCacheDropped} and in {@link DesignHooks#load}.
      *
      * @throws IllegalStateException in any other hook, because those hooks must not sleep or cannot fail
      */

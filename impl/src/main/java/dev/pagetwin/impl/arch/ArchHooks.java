@@ -7,8 +7,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.apiguardian.api.API;
 
 /**
- * The hooks through which core mm lets an architecture handle memory tags, one method per call site. An implementation
- * is called a <em>design</em>. The default methods match the kernel's generic fallbacks.
+ * The hooks through which core mm lets an architecture handle memory tags. An implementation is called a
+ * <em>design</em>. The default methods match the kernel's generic fallbacks.
  *
  * <p>{@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's handling of resident pages. To change only how tags are
  * saved across swap, extend it and implement
@@ -85,10 +85,11 @@ public interface ArchHooks extends DesignHooks {
     /**
      * {@code arch_swap_restore}, from {@code do_swap_page} and {@code unuse_pte}, before the PTE is installed and
      * before the swap count drops. Under the folio lock and the page table lock: must not sleep.
+     * {@code shmem_swapin_folio} calls it too, under the folio lock only.
      */
     void swapRestore(@SlotNo int slot, @PfnNo int pfn);
 
-    /** {@code arch_swap_restore} for a folio in the swap cache: restores each page from its own slot. */
+    /** {@code arch_swap_restore} for a folio of any size: restores each page from its own slot. */
     @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         for (int i = 0; i < pages; i++) {
@@ -160,8 +161,8 @@ public interface ArchHooks extends DesignHooks {
 
     /**
      * Not in Linux. Called from {@code swap_read_folio}, with or without swap cache bypass, so that saved tags can be
-     * fetched into memory. A design may rely on this hook being called for a slot before {@link #swapRestore} is asked
-     * to restore an untagged page from that slot. Under the folio lock; may sleep.
+     * fetched into memory. A design may rely on this hook being called for a slot before {@link #swapRestore} has to
+     * restore the slot's saved tags to an untagged page. Under the folio lock; may sleep.
      */
     @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapSlotRead(@SlotNo int slot) {}
@@ -171,7 +172,7 @@ public interface ArchHooks extends DesignHooks {
     default void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {}
 
     /**
-     * Not in Linux. Called before a clean folio leaves the swap cache without writeback. A design that has freed the
+     * Not in Linux. Called before a clean folio is evicted from the swap cache. A design that has freed the
      * folio's saved tags can save them again here. The arguments are the folio's first page and first slot. Under the
      * folio lock.
      */
@@ -204,15 +205,15 @@ public interface ArchHooks extends DesignHooks {
     // ---- pages in memory
 
     /**
-     * {@code copy_highpage}, from {@code folio_mc_copy}: copies the tags, after the data. The caller holds a reference
-     * to both pages. A migration that retries copies again, so {@code to} may already have {@code PG_mte_tagged} from
-     * the first copy.
+     * {@code copy_highpage}, from {@code folio_mc_copy} and from the collapse of a huge page: copies the tags, after
+     * the data. The caller holds a reference to both pages. A migration that retries copies again, so {@code to} may
+     * already have {@code PG_mte_tagged} from the first copy.
      */
     default void copyHighpage(@PfnNo int to, @PfnNo int from) {}
 
     /**
-     * {@code copy_user_highpage}, from {@code wp_page_copy}: copies the tags, after the data. The caller holds a
-     * reference to both pages, but no lock.
+     * {@code copy_user_highpage}, from {@code wp_page_copy} and from fork's copy of a pinned page: copies the tags,
+     * after the data. The caller holds a reference to both pages. Only fork holds the page table locks.
      *
      * @param tagged whether the VMA is tagged
      */
@@ -235,10 +236,12 @@ public interface ArchHooks extends DesignHooks {
     default void clearTags(@PfnNo int pfn) {}
 
     /**
-     * {@code prep_new_page}: a frame was allocated. No lock is held; the caller has the only reference.
+     * {@code prep_new_page}: a frame was allocated. No lock is held; the caller has the only reference. The collapse
+     * of a huge page calls it again for each page that it fills with zeroes.
      *
      * @param zero whether the page is to be zeroed ({@code __GFP_ZERO})
-     * @param zeroTags whether the page is for a tagged VMA, so its tags are to be zeroed too ({@code __GFP_ZEROTAGS})
+     * @param zeroTags whether its tags are to be zeroed too ({@code __GFP_ZEROTAGS}): only for a zeroed page of a
+     *     tagged VMA, and only if the page has tag storage
      */
     @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     default void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {}
@@ -262,7 +265,7 @@ public interface ArchHooks extends DesignHooks {
     @Guarantee.By(Guarantee.ZAP_IDLE)
     default void zapPte(int mm, @VpnNo int va, long oldPte) {}
 
-    /** {@code init_new_context}, from fork: a new address space. */
+    /** {@code init_new_context}, from fork and at boot: a new address space. */
     default void initNewContext(int mm) {}
 
     /** {@code destroy_context}: an empty address space is destroyed. */

@@ -19,7 +19,7 @@ public interface DesignHooks {
 
     /**
      * Whether the design has {@link #save} and {@link #load}. Without them the checker copies its fields, which is
-     * slower, and takes statistics and scratch buffers for state.
+     * slower, and treats statistics and scratch buffers as state.
      */
     default boolean canSave() {
         return false;

@@ -9,9 +9,9 @@ import org.apiguardian.api.API;
  * <em>fold</em> a block, which sets {@code PTE_CONT} in its PTEs. Hardware may set the young or dirty bit in any PTE of
  * a folded block. It may do so at any time, even while a hook runs.
  *
- * <p>The accessors are those of Linux 7.3, and run under the page table lock. After each hook that writes, core mm
- * flushes the TLB for the PTEs that it passed to the hook. The design must do any other flush itself. The hooks never
- * see PMD mappings, which the model writes itself.
+ * <p>The accessors are those of Linux 7.3, and all but {@link #getLockless} run under the page table lock. After each
+ * hook that writes, core mm flushes the TLB for the PTEs that it passed to the hook. The design must do any other flush
+ * itself. The model writes PMD mappings itself, as one PTE value for each page, and reads them with {@link #get}.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. Decode and change PTEs with
  * {@link PteCodec}.

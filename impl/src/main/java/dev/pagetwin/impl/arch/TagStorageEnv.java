@@ -6,11 +6,11 @@ import org.apiguardian.api.API;
 
 /**
  * Kernel services for {@link TagStorageHooks}. A block of tag storage is named by its first frame. A method throws
- * {@link IllegalArgumentException} if it gets no such block, or no data page.
+ * {@link IllegalArgumentException} if its argument is not the block or the data page that it expects.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface TagStorageEnv {
-    /** The size of the kernel. {@link Geometry#regions} describes its tag storage. */
+    /** The sizes of the machine. {@link Geometry#regions} describes its tag storage. */
     Geometry geometry();
 
     /** The block that holds the tags of a data page. */

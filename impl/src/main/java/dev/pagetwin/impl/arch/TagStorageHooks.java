@@ -16,8 +16,8 @@ public interface TagStorageHooks extends DesignHooks {
     void attach(TagStorageEnv env);
 
     /**
-     * {@code arch_alloc_page}: whether a new tagged folio gets storage at once, if that needs no waiting. If not, its
-     * first access does it.
+     * {@code arch_alloc_page}: whether a new tagged folio gets storage at once, if that needs no waiting. If not, it
+     * gets storage at its first access.
      */
     default boolean reservesAtAllocation(@PfnNo int head, int pages) {
         return true;

@@ -51,7 +51,7 @@ public final class Bulk {
     /**
      * The kernel's state. {@code k.mms} has the VMAs and page tables, {@code k.cache} is the page cache of the shmem
      * file, and {@code k.geometry} has the sizes of the machine. {@code k.calls} records the system call that is in
-     * progress in each address space: its kind, its next address ({@code va}) and its last address ({@code last}).
+     * progress in each address space: its kind, its first or next address ({@code va}) and its last ({@code last}).
      */
     private final Core k;
 
@@ -105,7 +105,7 @@ public final class Bulk {
             if (handled == 0) {
                 result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
-                // Move the call on to the address after the run, or end it if no PTE is left.
+                // Move the call on to its next PTE after the run, or end it if none is left.
                 steps.fork.proceed(mm, child, va + handled);
             }
         }
@@ -160,7 +160,7 @@ public final class Bulk {
 
     /**
      * {@code mprotect}, then {@code mprotect.change-pte} until the range is done. Where a page needs tags and has none
-     * yet, {@code mprotect.clear-tags} comes first.
+     * yet, {@code mprotect.clear-tags} comes first, except in a PMD mapping.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long result = steps.mprotect.mprotect(mm, va, len, prot, mte);
@@ -172,7 +172,7 @@ public final class Bulk {
             if (handled == 0) {
                 result = mprotectPte(mm);
             } else {
-                // Move the call on to the address after the run, or end it if no PTE is left.
+                // Move the call on to its next PTE after the run, or end it if none is left.
                 steps.mprotect.proceed(mm, at + handled, last);
             }
         }
@@ -201,7 +201,7 @@ public final class Bulk {
      *
      * @param len the old length, in pages
      * @param newLen the new length, in pages
-     * @param to the new address
+     * @param to the new address, or {@link Ids#NO_VPN} to resize in place
      */
     public long mremap(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
         long result = steps.mremap.mremap(mm, va, len, newLen, to);
@@ -384,7 +384,7 @@ public final class Bulk {
     }
 
     /**
-     * Turns a swap device off, in time linear in the number of swap entries. Rejected steps are skipped.
+     * Turns a swap device off. Rejected steps in items 2 to 4 are skipped.
      *
      * <ol>
      *   <li>{@code swapoff}.

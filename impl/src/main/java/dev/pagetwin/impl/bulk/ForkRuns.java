@@ -65,8 +65,8 @@ final class ForkRuns extends PteRuns {
 
     /**
      * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
-     * {@code to}. Stops at a PTE that is unlike the first PTE, at a page of a large folio, and at a page whose tags
-     * need initialising. Returns the number of PTEs.
+     * {@code to}. Stops at a PTE that is unlike the first PTE, at a PTE that the child has already, and at a page that
+     * is in a large folio, needs its tags initialised, or has 128 or more references. Returns the number of PTEs.
      *
      * @param hookInitsTags whether the {@code set_pte_at} hook, which this loop skips, would initialise a page's tags
      */

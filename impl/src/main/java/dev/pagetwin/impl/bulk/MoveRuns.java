@@ -13,7 +13,8 @@ import java.util.Set;
  * once. A run consists either of swap entries, or of present PTEs of order-0 pages.
  *
  * <p>If the arch code guarantees that its hook for moving a PTE does nothing, one array copy moves most of the run.
- * {@link #moveOne} moves the remaining PTEs, with the hook.
+ * That also requires that no page is pinned and, for present PTEs, that no large folio exists. {@link #moveOne} moves
+ * the remaining PTEs, and calls the hook if needed.
  *
  * <p>For speed, the code works directly on the inherited array {@code ptes}, which has the PTEs of all address spaces.
  * {@code at}, {@code from} and {@code to} are indices into it.

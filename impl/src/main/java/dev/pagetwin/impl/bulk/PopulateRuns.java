@@ -31,8 +31,8 @@ final class PopulateRuns extends PteRuns {
 
     /**
      * Simulates the first write to up to {@code max} pages of a writable VMA, from the virtual page {@code va} on.
-     * Their PTEs must be empty. Returns the number of pages. If that is 0, the caller must take an ordinary, slow
-     * fault.
+     * Stops at a PTE or frame that is in use. Returns the number of pages. If that is 0, the caller must take an
+     * ordinary, slow fault.
      *
      * @param page the frame for the first page; the following pages get the following frames
      * @param value the data that is written to each page

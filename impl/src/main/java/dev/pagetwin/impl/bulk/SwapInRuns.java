@@ -19,9 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * swap device, in VMAs with equal flags. The result is that of the simulated kernel's ordinary code, but the arch hooks
  * that are guaranteed to do nothing are skipped.
  *
- * <p>For example, take ten swap entries of which only the fourth has saved memory tags. The <em>fast loop</em>, {@link
- * #swapInUntagged}, calls no hooks. It swaps in three pages and stops. {@link #swapInOne} swaps in the fourth page,
- * with the hooks that restore and free its saved tags. Then the fast loop goes on with the last six.
+ * <p>For example, take ten swap entries in a VMA without {@code VM_MTE}, of which only the fourth has saved memory
+ * tags. The <em>fast loop</em>, {@link #swapInUntagged}, calls no hooks. It swaps in three pages and stops.
+ * {@link #swapInOne} swaps in the fourth page, with the hooks that restore and free its saved tags. Then the fast loop
+ * goes on with the last six.
  *
  * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
  * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
@@ -211,7 +212,7 @@ final class SwapInRuns extends PteRuns {
         return true;
     }
 
-    /** The last frame that {@link #swapInRun} examined. The frames that it passed before are all in use. */
+    /** The last frame that {@link #swapInRun} examined, or the number of frames if it found none free. */
     int lastFrame() {
         return Math.min(frameCursor, frameWords.length);
     }

@@ -139,7 +139,7 @@ final class ZapRuns extends PteRuns {
         return true;
     }
 
-    /** Frees an order-0 page that has lost its last reference. */
+    /** Frees an order-0 page that nobody uses any more. */
     void free(@PfnNo int pfn) {
         if (freeClearsFlags) {
             frames.clearTagFlags(pfn);

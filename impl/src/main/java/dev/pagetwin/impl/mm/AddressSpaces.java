@@ -148,8 +148,7 @@ public final class AddressSpaces {
 
     /**
      * Counts the consecutive pages from {@code va} that lie in VMAs whose PTEs are copied by fork, up to {@code max}.
-     *
-     * @throws IndexOutOfBoundsException if the range reaches outside the address space
+     * The range must lie within the address space.
      */
     public int countCopiedByFork(int mm, @VpnNo int va, int max) {
         int copiedPages = 0;

@@ -111,7 +111,7 @@ public final class Calls {
         return kind[mm] == callKind.ordinal();
     }
 
-    /** The next PTE to handle, the address of a fault, or the start of the range of an mremap or collapse. */
+    /** The next PTE to handle, the address of a fault, or the start of the range of a zap, mremap or collapse. */
     public @VpnNo int va(int mm) {
         return va[mm];
     }

@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 final class LocklessReadCpu extends OtherCpu {
     /**
      * A reader that interrupts a step may find a half-changed block, and would then retry for ever, because the step is
-     * suspended. So the reader is cut off after about this many attempts.
+     * suspended. So the reader is cut off after at least this many attempts.
      */
     private static final int READER_ATTEMPTS = 4;
 

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  */
 public abstract class OtherCpu {
     /**
-     * Ends a lockless reader that waits for the suspended step. Code that runs a reader must not catch this exception.
+     * Ends a lockless reader that waits for the suspended step. The reader's own code must not catch this exception.
      */
     public static final class ReaderWaits extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -88,7 +88,7 @@ public abstract class OtherCpu {
     /** Called before {@link RawPageTables#readRaw} reads a PTE. */
     abstract void beforeRead(int readMm, int readVa);
 
-    /** Called before each write of a PTE. */
+    /** Called before {@link RawPageTables} writes or exchanges one PTE, even if a {@code cmpxchg} then fails. */
     abstract void beforeWrite(int writtenMm, int writtenVa);
 
     /** Called for each page that the write of a PMD covers, before that write. */

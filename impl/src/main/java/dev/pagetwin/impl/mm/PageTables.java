@@ -12,8 +12,8 @@ import dev.pagetwin.spec.id.VpnNo;
  *
  * <p>A PTE is addressed by the number of its address space, {@code mm}, and of its virtual page, {@code va}. An
  * accessor whose name ends in {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes}
- * functions. In Linux, the caller of an accessor flushes the TLB. Here, the accessor does that itself. The model has no
- * TLB, so it only reports the flush to the checker.
+ * functions. In Linux, the caller of an accessor usually flushes the TLB. Here, the accessor does that itself. The
+ * model has no TLB, so it only reports the flush to the checker.
  *
  * <p>The subclasses implement arm64's <em>contpte</em>. They <em>fold</em> an aligned block of PTEs that map
  * consecutive pages into one TLB entry, by setting {@code PTE_CONT} in each. This class never folds.

@@ -15,7 +15,7 @@ public final class PinTable {
     /** A bit of {@link #flags}: the pin was taken for writing. */
     private static final int PIN_WRITE = 1;
 
-    /** A bit of {@link #flags}: the process has not unmapped or moved the page since it pinned the page. */
+    /** A bit of {@link #flags}: the page is anonymous, and was neither unmapped nor moved since it was pinned. */
     private static final int PIN_STILL_MAPPED = 1 << 1;
 
     /** The number of virtual pages in each address space. */
@@ -48,7 +48,7 @@ public final class PinTable {
         return (flags.get(index(mm, va)) & PIN_WRITE) != 0;
     }
 
-    /** Whether the process has neither unmapped nor moved the page since pinning it. */
+    /** Whether the process has neither unmapped nor moved the page since pinning it. False for a shmem page. */
     public boolean isStillMapped(int mm, @VpnNo int va) {
         return (flags.get(index(mm, va)) & PIN_STILL_MAPPED) != 0;
     }
@@ -59,7 +59,7 @@ public final class PinTable {
         flags.set(index(mm, va), PIN_STILL_MAPPED | (write ? PIN_WRITE : 0));
     }
 
-    /** Records that the page pinned here, if any, was unmapped or moved. */
+    /** Records that the page pinned here, if any, was unmapped or moved, or need not stay mapped. */
     public void markUnmapped(int mm, @VpnNo int va) {
         int index = index(mm, va);
         flags.set(index, flags.get(index) & ~PIN_STILL_MAPPED);

@@ -14,7 +14,7 @@ import org.apiguardian.api.API;
  * hardware may use it, which means mapped and not PROT_NONE.
  *
  * <p><b>Dirty.</b> A PTE can be dirty in two ways. Software sets the DIRTY bit, whereas hardware clears the RDONLY bit.
- * So RDONLY does not tell whether a PTE is writable; the DBM bit (dirty bit modifier) does. A writable PTE starts with
+ * So RDONLY does not tell whether a PTE is writable; the DBM bit (dirty bit modifier) does. A clean writable PTE has
  * both DBM and RDONLY, and hardware clears RDONLY on the first write. {@link #canonical} makes the software and
  * hardware states agree, so that PTEs can be compared with {@code ==}.
  *

@@ -5,8 +5,8 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
  * Counts the PTEs of each kind (mapped, swap entry, migration entry), so that a scan of the page tables can skip ranges
- * without the kind that it looks for. {@link PageTables} keeps all PTEs in one array, and reports every write to this
- * class. Throughout, {@code at} is an index into that array.
+ * without the kind that it looks for. {@link PageTables} keeps all PTEs in one array, and reports each change of a
+ * PTE's kind to this class. Throughout, {@code at} is an index into that array.
  *
  * <p>There are counters for each <em>block</em> of 512 PTEs, and for each <em>group</em> of 128 blocks. Each block or
  * group has four consecutive counters, indexed by kind. For example, PTE 600 is in block 1, so it is counted in
@@ -17,7 +17,7 @@ final class PteCounts {
     /** The kind of {@code pte_none}. */
     private static final int EMPTY = 0;
 
-    /** A present PTE, including the zero page. */
+    /** A PTE that maps a page, which may be the zero page. */
     static final int MAPPED = 1;
 
     static final int SWAP = 2;

@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * PTE of {@code mm} 1 and {@code va} 3 is {@code words[11]}. Each write also updates two search aids: {@link #counts}
  * lets a scan skip empty ranges, and {@link #lowestPfn} and {@link #highestPfn} let an rmap walk skip address spaces.
  *
- * <p>The checker can attach two things. A <em>listener</em> hears of each PTE write and TLB flush, and tests that the
- * architecture's rules are obeyed. The model has no TLB, so a flush is only such a report. An {@link OtherCpu} tests
- * races: it may set a young or dirty bit just before the kernel reads or writes a PTE.
+ * <p>The checker can attach two things. A <em>listener</em> hears of the primitives' writes and of TLB flushes, and
+ * tests that the architecture's rules are obeyed. The model has no TLB, so a flush is only such a report. An
+ * {@link OtherCpu} tests races: it may act just before a primitive reads or writes a PTE.
  */
 public abstract class RawPageTables {
     /** The size of a <em>counting block</em>: so many consecutive PTEs share one set of counters in {@link #counts}. */
@@ -40,7 +40,7 @@ public abstract class RawPageTables {
     final long[] words;
 
     /**
-     * For each counting block, the number of its PTEs of each <em>kind</em>: present, swap entry or migration entry. A
+     * For each counting block, the number of its PTEs of each <em>kind</em>: mapped, swap entry or migration entry. A
      * search for one kind can thus skip the blocks that have no such PTE.
      */
     private final PteCounts counts;
@@ -307,7 +307,7 @@ public abstract class RawPageTables {
 
     /**
      * Updates {@link #counts} after a caller has changed {@code count} PTEs directly in {@link #words}, for speed. The
-     * caller must also pass newly mapped PFNs to {@link #widenPfnBounds}.
+     * caller must also pass newly mapped PFNs to {@link #widenPfnBounds}, or call {@link #inheritPfnBounds}.
      *
      * @param index the index of one of the PTEs; all must lie in the same counting block
      * @param oldValue any PTE of the kind that they had before

@@ -118,8 +118,8 @@ public final class Frames {
     /**
      * Splits the folio with the head page {@code pfn} into folios of this order. Each new folio gets one reference, for
      * the task that does the split. If the folio is in the swap cache, each new folio also gets one reference for each
-     * of its pages. For example, a folio of 4 pages in the swap cache has the refcount 1 + 4. Splitting it to order 1
-     * gives two folios with the refcount 1 + 2.
+     * of its pages. For example, a folio of 4 pages in the swap cache has the refcount 1 + 4. Splitting it to order 0
+     * gives four folios with the refcount 1 + 1.
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
@@ -353,7 +353,7 @@ public final class Frames {
         return tags.get(pfn, granule);
     }
 
-    /** A userspace tag store. */
+    /** A store to one tag, by user space or by ptrace. */
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         tags.set(pfn, granule, tag);
         afterTagWrite(pfn);

@@ -9,8 +9,8 @@ import java.util.Objects;
 
 /**
  * The memory tags of a large machine, stored compactly. A page is divided into granules, and each granule has a 4-bit
- * tag. Most pages are <em>uniform</em>: all their granules have the same tag. For such a page only that one tag is
- * stored. Any other page keeps all its tags in an <em>object</em> of a small slab allocator.
+ * tag. Most pages are <em>uniform</em>: all their granules have the same tag. For such a page, normally only that
+ * tag is stored. Any other page keeps all its tags in an <em>object</em> of a small slab allocator.
  *
  * <p>For example, a page whose granules all have tag 3 is uniform. A store of tag 7 to one granule allocates an object,
  * fills it with tag 3 and writes the 7. Zeroing the page's tags frees the object again.

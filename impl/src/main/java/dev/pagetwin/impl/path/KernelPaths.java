@@ -213,7 +213,7 @@ public class KernelPaths {
         largeSwapIn = paths.make(LargeSwapIn.class, core, LargeSwapIn::new);
         tagRange = paths.make(TagRange.class, core, TagRange::new);
         tagHeap = paths.make(TagHeap.class, core, TagHeap::new);
-        // Some paths call other paths. They get the instances from above, so that they share any deliberate bug.
+        // A path that is passed another path shares any deliberate bug of that path.
         swapInFree = paths.make(SwapInFree.class, core, k -> new SwapInFree(k, swapIn));
         migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
         taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);

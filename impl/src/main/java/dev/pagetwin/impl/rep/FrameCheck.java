@@ -85,7 +85,7 @@ final class FrameCheck {
         }
     }
 
-    /** Whether the frame's data and flags are all clear, as a free frame requires. */
+    /** Whether the frame's data and flags are clear, as a free frame requires. The MTE flags are not checked. */
     private boolean isCleared(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0
                 && !k.frames.locked(pfn)
@@ -107,7 +107,7 @@ final class FrameCheck {
         if (k.frames.inSwapCache(pfn) && k.frames.lazyFree(pfn)) {
             throw new RepError("pfn " + pfn + ": is lazily freed, but in the swap cache");
         }
-        // PAGEOUT is the lock of a shmem page that is about to move from the page cache to the swap cache.
+        // PAGEOUT is the lock of a shmem page that reclaim has isolated in the page cache.
         if (k.frames.lock(pfn) == FolioLock.PAGEOUT && !k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is under pageout, but not in the page cache");
         }

@@ -130,7 +130,7 @@ final class Recount {
                     throw new RepError("mm " + mm + ": fork child does not exist");
                 }
             }
-            // A copy-on-write fault holds the old page (from) and its new copy (page).
+            // A copy-on-write fault holds the old page and its new copy.
             case COPYING -> {
                 countReference(k.calls.cowSource(mm));
                 countReference(k.calls.page(mm));
@@ -227,8 +227,8 @@ final class Recount {
 
     /**
      * Checks and counts the pin that was taken through this address, if there is one. A pin has two flags:
-     * {@code isForWrite} (it is for writing) and {@code isStillMapped} (its page is here). At an address without
-     * a pin, both must be clear.
+     * {@code isForWrite} (it is for writing) and {@code isStillMapped} (the process has not unmapped or moved the page
+     * since). At an address without a pin, both must be clear.
      */
     private void checkAndCountPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pins().page(mm, Ids.vpn(va));

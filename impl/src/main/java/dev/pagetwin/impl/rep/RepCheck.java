@@ -52,10 +52,10 @@ public final class RepCheck {
     }
 
     /**
-     * Checks the running totals, such as the number of used swap slots. The address spaces, the swap map and the memory
-     * for tags keep such totals so that they need not count each time.
+     * Checks the running totals, such as the number of used swap slots. The address spaces and the swap map keep such
+     * totals so that they need not count each time. Also checks the data structure that holds the frames' tags.
      *
-     * @throws RepError if a counter differs from a recount
+     * @throws RepError if a counter differs from a recount, or that data structure is inconsistent
      */
     public void checkCounts() {
         throwIfAny(k.mms.miscounted());

@@ -17,8 +17,8 @@ import java.util.Set;
  * the block. {@code clearBlock(a), flush(a), flush(b), set(a), set(b)} unfolds it again.
  *
  * <p>Each public {@code void} method is an atomic step, and steps may run in any order. If a {@code require} is false,
- * or a {@code required} value is null, the step does not happen, and its changes so far are discarded. A step's comment
- * begins with the Linux functions that it models.
+ * or a {@code required} value is null, the step does not happen, and its changes so far are discarded. The comment of a
+ * kernel step begins with the Linux functions that it models.
  *
  * <p>Not modelled: the young bit, which works just like the dirty bit; lockless readers; accesses through a stale TLB
  * entry; and CPUs that can fold without a flush (BBML3).

@@ -9,9 +9,9 @@ public enum Errno {
     ENOMEM,
     /** No free swap slot. */
     ENOSPC,
-    /** The page has an extra reference. */
+    /** The page is in use, for example because it has an extra reference. */
     EBUSY,
-    /** Lost a race; retried from the start. */
+    /** Try again: for example, a fault has lost a race, or a folio to move or split has an extra reference. */
     EAGAIN,
     /** A fatal signal. */
     EINTR,

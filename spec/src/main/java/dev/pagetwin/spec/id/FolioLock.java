@@ -9,7 +9,7 @@ import org.apiguardian.api.API;
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>by</th></tr>
  * <tr><td>NONE</td><td>RECLAIM</td><td>{@code reclaim.add-to-swap}, {@code reclaim.isolate}</td></tr>
- * <tr><td>RECLAIM</td><td>NONE</td><td>writeback, drop or putback</td></tr>
+ * <tr><td>RECLAIM</td><td>NONE</td><td>drop, putback, or writeback unless it writes synchronously</td></tr>
  * <tr><td>NONE</td><td>PAGEOUT</td><td>{@code pageout.isolate}</td></tr>
  * <tr><td>PAGEOUT</td><td>RECLAIM</td><td>{@code pageout.writepage}</td></tr>
  * <tr><td>PAGEOUT</td><td>NONE</td><td>a writepage that fails, or {@code pageout.putback}</td></tr>
@@ -17,7 +17,7 @@ import org.apiguardian.api.API;
  * <tr><td>MIGRATION</td><td>NONE</td><td>{@code migrate.finish}</td></tr>
  * <tr><td>a new folio</td><td>DESTINATION</td><td>{@code migrate-alloc}, {@code migrate.copy}</td></tr>
  * <tr><td>MIGRATION, moved</td><td>OFFLINE</td><td>{@code soft-offline}</td></tr>
- * <tr><td>DESTINATION</td><td>NONE</td><td>{@code migrate.finish} of the source, or {@code migrate.undo}</td></tr>
+ * <tr><td>DESTINATION</td><td>NONE</td><td>the end of the source's migration, or {@code migrate.undo}</td></tr>
  * <tr><td>NONE</td><td>COLLAPSE</td><td>{@code collapse}</td></tr>
  * <tr><td>COLLAPSE</td><td>NONE</td><td>{@code collapse.install}, {@code collapse.abort}</td></tr>
  * </table>

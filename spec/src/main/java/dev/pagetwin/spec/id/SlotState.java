@@ -11,6 +11,7 @@ import org.apiguardian.api.API;
  * <tr><td>FREE</td><td>IN_USE</td><td>{@code reclaim.add-to-swap}, {@code pageout.writepage}</td></tr>
  * <tr><td>IN_USE</td><td>IN_SLOT_CACHE</td><td>the last user gone and no page cached, swap slot cache on</td></tr>
  * <tr><td>IN_USE</td><td>FREE</td><td>the same, swap slot cache off or swapoff running</td></tr>
+ * <tr><td>IN_USE</td><td>FREE</td><td>a large folio leaves the swap cache, and none of its slots has a user</td></tr>
  * <tr><td>IN_SLOT_CACHE</td><td>FREE</td><td>{@code flush-slot}, {@code swapoff}</td></tr>
  * </table>
  */

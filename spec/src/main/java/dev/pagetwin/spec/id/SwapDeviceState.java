@@ -2,7 +2,7 @@ package dev.pagetwin.spec.id;
 
 import org.apiguardian.api.API;
 
-/** A swap device: off, on, or being emptied by swapoff (no allocation; frees are direct). */
+/** The state of a swap device. During its swapoff, no slot is allocated, and freed slots skip the swap slot cache. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum SwapDeviceState {
     OFF,

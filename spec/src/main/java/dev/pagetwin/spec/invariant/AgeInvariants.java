@@ -39,7 +39,7 @@ final class AgeInvariants {
     private AgeInvariants() {}
 
     /**
-     * Checks that reclaim or {@code MADV_COLD} has made its PTE old. The latter skips a folio with other mappings.
+     * Checks that reclaim or {@code MADV_COLD} has made its PTE old. {@code MADV_COLD} skips a shared folio.
      */
     private static void checkAging(TakenStep step, Checks checks) {
         if (step.op() instanceof Age.Reference aging) {
@@ -59,7 +59,7 @@ final class AgeInvariants {
         checks.expect(step.hasRace() || entry != null && entry.age() == AccessFlag.OLD, mm, va);
     }
 
-    /** Checks that a PTE became old only if the step aged its folio, and young only if the step accessed it. */
+    /** Checks that a PTE became old only if the step aged its folio, and young only if the folio was accessed. */
     private static void checkChanges(TakenStep step, MmId id, Mm mmBefore, Mm mmAfter, Checks checks) {
         // States are immutable, so the same object means that no PTE has changed.
         if (mmBefore.ptes() == mmAfter.ptes()) {
@@ -106,8 +106,8 @@ final class AgeInvariants {
         if (fault != null && fault.mm().equals(id)) {
             return step.pageBefore(id, fault.va());
         }
-        // Reclaim may fail to discard a large lazyfree folio, and then restores its PTEs. If any of them was young, all
-        // of them become young. So this counts as an access.
+        // Reclaim may fail to discard a large lazyfree folio, and then restores its PTEs. If only some were dirty, the
+        // young and dirty bits are merged, which can make an old PTE young. So this counts as an access.
         if (step.op() instanceof Batch.Discard discard && discard.mm().equals(id)) {
             return step.pageBefore(id, discard.va());
         }

@@ -22,8 +22,8 @@ import java.util.List;
  * <p>Beside memory, the state {@code m} keeps the <em>expected content</em> of each page: the data and tags last stored
  * there. Most checks walk over the PTEs, and compare what each leads to with the expected content at its address.
  *
- * <p>{@code checks.expect(condition, mm, va)} records one check. If it fails, the report prints the text of
- * {@code harm} or {@code risk}, with {@code mm} and {@code va} for {@code {0}} and {@code {1}}.
+ * <p>{@code checks.expect(condition, mm, va)} records one check. The texts of {@code harm} and {@code risk} are
+ * templates for the report of a failure, in which {@code mm} and {@code va} replace {@code {0}} and {@code {1}}.
  */
 final class ContentInvariants {
     static final List<Invariant> ALL = List.of(

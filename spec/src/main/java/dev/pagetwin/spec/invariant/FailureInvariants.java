@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that a step fails only for a cause, and does fail when there is a cause. The other invariants would not notice
  * a kernel that gave up on everything, since it would never reach a bad state.
  *
- * <p>A step's arguments can inject two causes of failure: {@code busy} simulates another task that has a reference on
- * the folio, and an {@link Op.Alloc} makes the {@code nth} allocation fail.
+ * <p>A step's arguments can inject a failure. For example, {@code busy} simulates another task that has a reference
+ * on the folio, and an {@link Op.Alloc} makes the {@code nth} allocation fail.
  * {@code checks.expect(condition, location...)} records one check.
  */
 final class FailureInvariants {
@@ -108,7 +108,7 @@ final class FailureInvariants {
         return FolioQueries.dirtyPages(m).get(page.index());
     }
 
-    /** An unmap may fail with EBUSY only if its page is pinned. */
+    /** An unmap may fail with EBUSY only if its folio is pinned. */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that a fault starts again (ends with EAGAIN) only if its PTE or its page has changed meanwhile. That can
- * happen to a COW fault and to a swap fault, because they take several steps. Between those steps, {@code mm.call()}
+ * Checks that a fault starts again (ends with EAGAIN) only if the PTEs do not match the page or folio that it would
+ * map. This covers COW faults and swap faults, which take several steps. Between those steps, {@code mm.call()}
  * describes the fault. {@code checks.expect(condition, location...)} records one check.
  */
 final class FaultRetries {
@@ -40,7 +40,7 @@ final class FaultRetries {
         return pte != null && pte.page().equals(fault.from()) && pte.prot() == Prot.RO;
     }
 
-    /** Whether the swap entries and the swap cache are still as the swap fault found them. */
+    /** Whether the swap entries and the swap cache match the pages that the swap fault would map. */
     private static boolean canMapSwappedPage(Machine m, Mm mm, Call.SwappingIn fault) {
         Pfn page = fault.held(); // the page that the fault has read or found
         Pte.Swap entry = mm.swap(fault.va());

@@ -18,8 +18,8 @@ import java.util.Set;
  *
  * @param sentence the property in one positive sentence
  * @param harm what a user would see if the property were broken; empty if there is no immediate effect. {@code {0}} and
- *     {@code {1}} stand for the place, as in {@code "{0} reads wrong data at {1}"}. This text is the headline of every
- *     report of a violation, whatever its cause, so it must not name a particular system call or store
+ *     {@code {1}} stand for the place, as in {@code "{0} reads wrong data at {1}"}. Reports use this text whatever
+ *     the cause of the violation, so it must not name a particular system call or store
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  * @param onKernels how the property is checked on a real kernel, or why it is not
  */
@@ -36,7 +36,6 @@ public record Invariant(
         /**
          * The rule counts the users of each page or swap slot, which takes quadratic time. The checker may skip the
          * rule in a large state, if the implementation's mappings and counters are known to equal the specification's.
-         * That is safe, because the rule reads only mappings and counters, which do not depend on how tags are saved.
          */
         COUNTS_HOLDERS,
         /** A violation may leak memory. So when it is replayed on a real kernel, the slow check for leaks runs too. */

@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that a step does not change data that someone else's lock protects. The model has no lock variables. Instead,
- * three parts of its state imply a lock:
+ * Checks that a step does not change data that someone else's lock protects. The locks checked here follow from three
+ * parts of the state:
  *
  * <ul>
  *   <li>A {@link Call}, which is a system call or fault in progress, holds {@code mmap_lock}, and perhaps a page table

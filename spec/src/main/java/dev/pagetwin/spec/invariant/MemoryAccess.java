@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The load or store that a step of the model makes. Many kinds of step access memory: those of a CPU, of a device
- * behind the SMMU, of the kernel (GUP) and of ptrace. This record describes them all in one form, for the invariants.
+ * behind the SMMU, of the kernel (GUP) and of ptrace. This record describes them in one form, for the invariants. It
+ * leaves out DMA to a pinned page and ptrace's reads, which need no permission from a PTE.
  *
  * @param isTagAccess true if it reads or writes tags, false if data
  * @param store for a store, the function from the page's old content to its new content; null for a load

@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A page fault that a step ends by making an access possible. */
 record PageFault(MmId mm, Va va, boolean write) {
-    /** The fault that a step ends, or null. */
+    /** The fault that a step ends. Null if it ends none, or ends a swap fault. */
     static @Nullable PageFault of(TakenStep step) {
         Op op = step.op();
         if (op instanceof Fault fault) {

@@ -44,7 +44,7 @@ final class PageInvariants {
                         });
                     }),
 
-            // A migration entry holds no reference, so only the folio lock keeps its page alive. A fault on the entry
+            // A migration entry holds no reference, so migration must hold the page and its lock. A fault on the entry
             // waits for that lock. In the model, the lock records who holds it.
             Invariant.named("MigrationEntryPageIsLocked")
                     .says("A migration entry points to a page that migration has locked.")

@@ -78,7 +78,7 @@ final class PteWalker {
         swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, afterSwapIn(m, entry.slot()), stored));
         migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.migrationTarget(entry.page())), stored));
         m.mms().forEach((id, mm) -> {
-            // An Installing fault has removed the swap entry, but has not set the new PTE yet.
+            // An Installing fault has freed the swap slot, but has not set the new PTE yet.
             if (mm.call() instanceof Call.Installing fault) {
                 visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
             }

@@ -21,8 +21,9 @@ import java.util.function.Predicate;
  * Checks the two decisions that depend on whether a folio is shared:
  *
  * <ul>
- *   <li>A write fault must copy a page that has another user, and must reuse a page that has none.
- *   <li>{@code MADV_FREE} must make a folio lazyfree (discardable by reclaim), unless someone else could lose data.
+ *   <li>A write fault must reuse an exclusive page. It may reuse any other page only if that has no other user, and
+ *       must do so if the page is small.
+ *   <li>{@code MADV_FREE} must make an unlocked folio lazyfree (discardable), unless someone else could lose data.
  * </ul>
  *
  * <p>{@code m} is the state before the step. {@code checks.expect(condition, location...)} records one check.

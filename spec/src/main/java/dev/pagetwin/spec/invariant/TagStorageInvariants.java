@@ -15,7 +15,8 @@ import java.util.List;
 /**
  * The invariants of dynamic tag storage. Hardware keeps the tags of each page at a fixed place in RAM, called <em>tag
  * storage</em>. Tag storage is divided into blocks. While no page needs a block for its tags, the kernel may use the
- * block for ordinary data. A page <em>has storage</em> once it has reserved the block for its tags. The rules are:
+ * block for ordinary data. A page <em>has storage</em> once it has reserved the block for its tags, or if the
+ * kernel has set that block aside at boot. The rules are:
  *
  * <ol>
  *   <li>A block holds tags or data, never both. A page inside tag storage cannot have tags itself.

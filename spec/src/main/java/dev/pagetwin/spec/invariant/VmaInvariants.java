@@ -60,7 +60,7 @@ final class VmaInvariants {
     }
 
     /**
-     * Whether the PTE fits its VMA. It must map a shmem page if and only if the VMA is shared. A valid PTE must also
+     * Whether the PTE fits its VMA. It must map a shmem page if and only if the VMA is shared. A present PTE must also
      * have the VMA's memory type and read permission, and at most its write permission.
      */
     private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
@@ -72,7 +72,7 @@ final class VmaInvariants {
         if (!(pte instanceof Pte.Mapped entry)) { // a swap or migration entry has no permissions to compare
             return true;
         }
-        // Such a PTE is PROT_NONE, whatever its VMA allows, until the kernel has reserved memory for the page's tags.
+        // A waiting PTE is PROT_NONE, whatever its VMA allows, until a fault has reserved memory for the page's tags.
         boolean waitsForStorage = pte instanceof Pte.Present present && present.waits();
         boolean countsAsReadable = entry.prot().readable() || waitsForStorage;
         return entry.tagged() == vma.mte()

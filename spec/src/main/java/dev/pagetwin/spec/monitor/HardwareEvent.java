@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * An event inside a step of the model that hardware or a lockless reader could observe. The implementation records
  * these events in order while it takes a step, and each {@link Monitor} then checks the list. Invariants cannot do
- * that, since they see only the states before and after the step.
+ * that, since they see only the states before and after the step. Another CPU's events come first in the list.
  *
  * <p>A <em>tag storage block</em> is memory that holds either the tags of other pages or data. A <em>contpte block</em>
  * is an aligned group of PTEs that a TLB may hold as one entry.

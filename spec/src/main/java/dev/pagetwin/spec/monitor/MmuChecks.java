@@ -72,7 +72,7 @@ public final class MmuChecks {
             dirtyState = new DirtyStateChecks(checks);
         }
 
-        /** Checks the next events, and returns the results of all events so far. */
+        /** Checks the next events, and returns the results so far, without the {@link SuspectedBreaches}. */
         public MmuChecks apply(List<MmuEvent> events) {
             events.forEach(this::accept);
             return checks;

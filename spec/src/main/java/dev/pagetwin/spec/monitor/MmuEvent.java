@@ -26,7 +26,7 @@ public sealed interface MmuEvent {
     }
 
     /**
-     * A page table entry was written. Linking or unlinking a whole table gives one such event for each of its entries.
+     * A page table entry was written. Linking or unlinking a whole table gives one such event for each valid entry.
      *
      * @param was the old descriptor, or null if it was invalid
      * @param now the new descriptor, or null if it is invalid

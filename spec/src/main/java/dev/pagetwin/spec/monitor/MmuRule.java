@@ -3,8 +3,8 @@ package dev.pagetwin.spec.monitor;
 import dev.pagetwin.spec.KernelCheck;
 
 /**
- * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them, both to the steps of the model
- * and to traces of real kernels.
+ * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them to traces of real kernels. The
+ * steps of the model are checked only against the rules that {@link Monitors} lists.
  *
  * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
  * does. In the harm, {@code {0}} stands for the address. If the harm is empty, a violation does not fail the run, and
@@ -13,8 +13,8 @@ import dev.pagetwin.spec.KernelCheck;
  */
 public enum MmuRule {
     /**
-     * The <em>break</em> is the clearing and flushing of the old PTE. Without it, a TLB holds two translations of one
-     * address, and may use either or raise a conflict abort.
+     * The <em>break</em> is the clearing and flushing of the old PTE. Without it, a TLB may hold two translations of
+     * one address, and may use either or raise a conflict abort.
      */
     BREAK_BEFORE_MAKE(
             "BreakBeforeMake",

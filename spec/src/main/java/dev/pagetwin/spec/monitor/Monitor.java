@@ -33,13 +33,13 @@ public record Monitor(String name, String sentence, Rationale rationale, KernelC
         }
     }
 
-    /** Reports every time the precondition held, and whether the property did. */
+    /** The code of a monitor. It calls {@link Checks#expect} for each place to which the rule applies. */
     @FunctionalInterface
     public interface Rule {
         void judge(Context before, List<HardwareEvent> events, Checks checks);
     }
 
-    /** Applies the rule to the events of one step, in order, and the state before it. */
+    /** Checks one step, given the state before it and its events in order. */
     public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         rule.judge(Context.of(before), events, checks);
     }

@@ -13,7 +13,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * The stale translations of one address space, oldest first. A stale translation is an overwritten page table entry
- * that a TLB may still hold. {@link Tlb} adds one for each such entry, and removes it once it is flushed or reported.
+ * that a TLB may still hold. {@link Tlb} adds one for each such entry, and drops it once flushed, restored or overdue.
  *
  * <p>Exit and fork make one stale translation for every PTE, so scanning the whole list for every event would take
  * quadratic time. Two things avoid most scans of a long list: indexes by address and by frame, and the skipping of

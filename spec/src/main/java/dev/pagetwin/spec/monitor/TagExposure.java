@@ -23,8 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>The input is a trace of {@link MmuEvent}s. {@link Filled} says that a frame was zeroed or copied to,
- * {@link TagsFilled} that its tags were written, and {@link Stored} that a page table entry was written. The trace does
- * not say whether a filled frame was newly allocated or already in use. To avoid false reports, this class compares
+ * {@link TagsFilled} that its tags were written, and {@link Stored} that a page table entry was written. A fill does
+ * not say whether its frame was newly allocated or already in use. To avoid false reports, this class compares
  * only the events of one thread, and forgets them when that thread returns to user space.
  */
 final class TagExposure {

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  *       An old value that is harmless, for example one that differs only in the access flag, leaves none.
  *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) <em>retires</em> that translation: it is forgotten.
  *   <li>Until then, it is a violation to install a conflicting entry ({@link NewEntryChecks}), to reuse the frame, or
- *       for the storing thread to return to user space ({@link FlushDeadlines}).
+ *       for the storing thread to return to user space ({@link FlushDeadlines}). See {@link Exemption} for exceptions.
  * </ol>
  *
  * <p>This class keeps the stale translations, and passes each event to the checks that need it.

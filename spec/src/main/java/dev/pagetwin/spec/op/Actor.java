@@ -6,6 +6,6 @@ public enum Actor {
     PROGRAM,
     /** User space, by a read that changes no state. */
     OBSERVATION,
-    /** The kernel, continuing a call or acting on its own. */
+    /** The kernel, handling a fault, continuing a call or acting on its own. */
     KERNEL
 }

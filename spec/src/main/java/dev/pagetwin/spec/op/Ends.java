@@ -5,7 +5,7 @@ public enum Ends {
     NOTHING,
     /** A system call or fault. */
     CALL,
-    /** Other work in progress: reclaim of a folio, a pin, a swapoff. */
+    /** Work such as reclaim of a folio, a pin or a swapoff. Some steps of calls and faults count as this too. */
     WORK,
     /** A process or a mapping. */
     MEMORY

@@ -21,7 +21,7 @@ public @interface Operation {
     /** The initiator of the step. */
     Actor by() default Actor.KERNEL;
 
-    /** The kind of activity that the step may complete. The progress check follows such steps. */
+    /** The kind of activity that the step may complete. The progress check follows such steps of the kernel. */
     Ends ends() default Ends.NOTHING;
 
     /** A short description for traces, with placeholders for arguments such as {@code {mm}}. */

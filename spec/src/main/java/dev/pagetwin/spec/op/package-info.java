@@ -1,5 +1,5 @@
 /**
- * The operations, in chapters. Each chapter is a package that uses only earlier ones.
+ * The operations, in chapters. Each chapter is a package that uses only earlier ones and {@code shared}.
  *
  * <p>A file is one kernel path, and a record one atomic section. Its comment says what happens and which locks are
  * held, and {@link dev.pagetwin.spec.op.Operation} names the kernel function. The rule follows: {@code guard} checks

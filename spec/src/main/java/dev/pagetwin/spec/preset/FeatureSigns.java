@@ -73,7 +73,7 @@ final class FeatureSigns {
         return true;
     }
 
-    /** Whether the next step of a fork copies the PTE, or another process shares the frame or the slot. */
+    /** Whether fork copies the PTE next, or another process has the same frame, slot or zero page at this address. */
     static boolean isForked(UserPage page) {
         if (page.space().call() instanceof Call.Forking fork && fork.next().equals(page.va())) {
             return true;
@@ -96,7 +96,7 @@ final class FeatureSigns {
         return movesNext || page.va().index() >= pagesPerFolio;
     }
 
-    /** Whether mprotect changes the PTE next, or has changed the VMA, which mmap always makes read-write. */
+    /** Whether mprotect changes the PTE next, or has changed the VMA, which these presets mmap read-write. */
     static boolean isProtected(UserPage page) {
         boolean changesNext = page.space().call() instanceof Call.Protecting call
                 && call.next().equals(page.va());
@@ -104,8 +104,8 @@ final class FeatureSigns {
     }
 
     /**
-     * Whether the page is about to be unmapped: a munmap or {@code MADV_DONTNEED} clears its PTE next, or a hole can be
-     * punched there, or the page is mlocked and a munmap can begin.
+     * Whether the page is about to be unmapped: a munmap or {@code MADV_DONTNEED} in progress starts at this page, or a
+     * hole can be punched there, or the page is mlocked and a munmap can begin.
      */
     static boolean isZappedNext(UserPage page) {
         Mm space = page.space();

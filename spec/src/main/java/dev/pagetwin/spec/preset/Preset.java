@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param disabled the disabled operations, such as {@code munmap}, and argument values, such as {@code mmap len=2}
  */
 public record Preset(String name, String description, Bounds bounds, Set<String> paths, Set<String> disabled) {
-    /** The kernel paths that are enabled by default: private memory, swap, fork. */
+    /** The kernel paths that every preset enables: private memory, swap, fork. */
     public static final Set<String> CORE = Set.of(
             "mmap",
             "munmap",
@@ -123,7 +123,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
     }
 
     /**
-     * Returns all steps that a search of this preset may try. There is one list for each operation in
+     * Returns the steps that a search of this preset may try, without races. There is one list for each operation in
      * {@link Ops#KINDS}, with a step for every enabled combination of arguments. A disabled operation has an empty
      * list.
      */
@@ -203,7 +203,8 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
     }
 
     /**
-     * The features of a generated preset, read from its name: {@code swap+fork} has two. Empty for any other preset.
+     * The features of a generated or enlarged preset, read from its name: {@code swap+fork} has two. Empty for a
+     * hand-written preset.
      */
     public List<String> features() {
         return Features.namedInPreset(name);

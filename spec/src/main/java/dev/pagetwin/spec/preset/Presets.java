@@ -61,7 +61,7 @@ public final class Presets {
                 .toList();
     }
 
-    /** The names of families, features and hand-written presets, to suggest to a user who has mistyped one. */
+    /** The names of generated families, features and hand-written presets, to suggest after a typing error. */
     public static List<String> names() {
         List<String> names = new ArrayList<>(List.of("pairs", "triples", "core", Widening.FAMILY));
         names.addAll(Features.NAMES);

@@ -43,7 +43,7 @@ public final class Refinement {
         return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM; // CORE_MM: any other difference
     }
 
-    /** Returns the specification's state with the design's tags, tag flags, tag storage and saved tags. */
+    /** The specification's state with the design's tags, tag flags, tag storage, saved tags and waiting PTEs. */
     private static Machine withChoicesOfDesign(Machine specified, Machine design) {
         IdMap<Pfn, Page> pages =
                 IdMap.of(specified.bounds().pfns(), pfn -> withTagsAndStorageOf(design.page(pfn), specified.page(pfn)));

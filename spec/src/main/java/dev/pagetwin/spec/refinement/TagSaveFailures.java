@@ -46,7 +46,7 @@ public final class TagSaveFailures {
 
     /**
      * Whether the design's store may already hold other tags: tags saved for another slot, or for another swap entry of
-     * this slot. Only then may the design refuse a save without an injected failure.
+     * this slot. Only then may the design refuse a save without an injected failure or a lock race.
      */
     private static boolean storeMayBeFull(Op op, Machine m) {
         // Count the slot of the page itself, unless it is a shmem page, which gets its slot only in this step.

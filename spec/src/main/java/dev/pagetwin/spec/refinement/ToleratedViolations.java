@@ -65,8 +65,9 @@ public final class ToleratedViolations {
     }
 
     /**
-     * The state without the pages that are in the swap cache, being swapped in, or migrating. A design may keep their
-     * tags anywhere. The tags are checked later, once the page is mapped again or exists only on the swap device.
+     * The state without the swap and migration entries of pages that are in the swap cache, being swapped in, or
+     * migrating. A design may keep their tags anywhere. The tags are checked later, once the page is mapped again or
+     * exists only on the swap device.
      */
     private static Machine withoutPagesInTransit(Machine m) {
         Machine out = m;

@@ -3,8 +3,8 @@ package dev.pagetwin.spec.state;
 import org.apiguardian.api.API;
 
 /**
- * The access flag of a PTE ({@code pte_young}). Accesses set it; reclaim and madvise clear it for a whole folio. It
- * never blocks an operation.
+ * The access flag of a PTE ({@code pte_young}). Stores and {@code age.touch} set it, but {@code load} and {@code ldg}
+ * do not. Reclaim and madvise clear it for a whole folio. It never blocks an operation.
  *
  * <p>New PTEs are young. Not modelled, as nothing depends on it: old PTEs from fork and swapoff, the young bit of
  * migration entries, and aging of a single page by madvise.

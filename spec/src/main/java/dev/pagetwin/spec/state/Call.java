@@ -38,7 +38,7 @@ public sealed interface Call
         return 0;
     }
 
-    /** munmap, shrinking mremap, MADV_DONTNEED or exit. The PTEs {@code first} to {@code last} are still to clear. */
+    /** munmap, shrinking mremap, MADV_DONTNEED or exit. Clears all PTEs from {@code first} to {@code last}. */
     record Zapping(Va first, Va last, ZapReason reason) implements Call {
         @Override
         public boolean writeLocked() {
@@ -55,7 +55,7 @@ public sealed interface Call
     }
 
     /**
-     * An mprotect. The present and migration entries from {@code next} to {@code last} are still to be changed.
+     * An mprotect. The PTEs from {@code next} to {@code last}, except swap entries, are still to be changed.
      *
      * @param clearing whether the tags of the page at {@code next} are being cleared, under {@code PG_mte_lock} and the
      *     page table lock

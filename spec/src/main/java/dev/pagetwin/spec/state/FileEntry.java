@@ -5,7 +5,7 @@ import org.apiguardian.api.API;
 /** A populated index of the shmem file's page cache. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface FileEntry
-        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        // The clause fixes the order in which reflection lists these types. Otherwise javac would choose it.
         permits FileEntry.Resident, FileEntry.Swapped {
     /**
      * A resident page. The page cache holds a reference.

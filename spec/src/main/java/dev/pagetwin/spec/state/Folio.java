@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param slot the slot of the first page while the folio is in the swap cache, else null. Further pages have the
  *     following slots
  * @param lazyFree whether reclaim may discard it instead of swapping it out (not {@code PG_swapbacked})
- * @param ksm whether it is a KSM page ({@code PageKsm}), which replaces several equal pages and so never changes
+ * @param ksm whether it is a KSM page ({@code PageKsm}), which is write-protected so that equal pages can share it
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Folio(

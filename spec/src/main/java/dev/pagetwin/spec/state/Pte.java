@@ -9,7 +9,7 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Pte
-        // pagetwin lists the kinds of PTE in this order. Without the clause, javac would choose the order.
+        // The clause fixes the order in which reflection lists these types. Otherwise javac would choose it.
         permits Pte.Present, Pte.Zero, Pte.Migration, Pte.Swap {
     /** A PTE that maps memory: either a normal page ({@link Present}) or the zero page ({@link Zero}). */
     interface Mapped {

@@ -4,7 +4,7 @@ import java.util.List;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A swap slot: the offset of a swap entry. */
+/** A swap slot. The slots of all swap devices are numbered in one sequence. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record SlotId(int index) implements Id {
     /** The most swap slots. Their numbers do not fit in 16 bits. */

@@ -17,12 +17,12 @@ import java.util.function.Function;
  * catalog holds both forms of its list, and {@link #print} chooses between them. {@link ModelCatalogs} builds most of
  * the lists of {@code pagetwin list}.
  *
- * @param lines the text form: for each item, a heading and indented paragraphs
+ * @param lines the text form, usually a heading and indented paragraphs for each item
  * @param json the form for {@code --json}: for each item, a record whose components become the keys
  */
 public record Catalog(List<String> lines, List<? extends Object> json) {
     /**
-     * An item of {@code pagetwin list invariants}: a rule that pagetwin checks in the model.
+     * A rule that pagetwin checks, in the model or on real kernels. {@code pagetwin list invariants} lists the model's.
      *
      * @param kind "invariant" (checked after a step), "monitor" (checked during a step) or "progress" (liveness)
      * @param sentence what the property demands

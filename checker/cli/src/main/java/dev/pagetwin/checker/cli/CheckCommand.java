@@ -52,7 +52,7 @@ import picocli.CommandLine.Option;
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar"
         })
 final class CheckCommand extends Command {
-    /** The options that apply only to a search on a Spark cluster. */
+    /** The options that choose the search engine and configure Spark. */
     private static final String[] CLUSTER_OPTIONS = {"--engine", "--master", "--shards", "--conf"};
 
     /** How long to search. */
@@ -158,7 +158,7 @@ final class CheckCommand extends Command {
 
     /**
      * Checks one saved version of the design. First replays the failure of the previous version, and searches only if
-     * that replay now passes.
+     * that replay now passes, or fails in a way that {@code --baseline} accepts.
      */
     private RunResult replayThenSearch(
             DesignOptions compiledDesign, @Nullable Counterexample lastFailure, RunContext context) {

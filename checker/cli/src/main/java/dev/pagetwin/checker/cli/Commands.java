@@ -25,8 +25,8 @@ public final class Commands {
     private Commands() {}
 
     /**
-     * Builds the parser for a command line. Each subcommand costs start-up time, so if the arguments begin with a
-     * subcommand's name, the parser gets only that subcommand.
+     * Builds the parser for a command line. Each subcommand costs start-up time, so if the arguments begin with the
+     * name of one of {@link #ALL}, other than {@code help} and {@code completion}, the parser gets only that command.
      */
     public static CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root);

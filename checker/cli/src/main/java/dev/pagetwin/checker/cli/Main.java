@@ -68,8 +68,8 @@ public final class Main {
             int code = parser.execute(args);
             List<String> writeErrors = root.outputErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            // If a file could not be written, the exit code is BAD_INPUT, even if the tests have passed. The exception
-            // is BISECT_SKIP, which tells git bisect to skip this commit.
+            // If a file could not be written, the exit code is BAD_INPUT, even if the tests have passed. Only
+            // BISECT_SKIP is kept, which tells git bisect to skip this commit.
             boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {

@@ -61,7 +61,7 @@ final class ModelCatalogs {
      * preset in which it is found, and its origin (such as a Linux commit).
      */
     private static List<String> describeBug(SeededBug bug) {
-        // shortest() is the length of the shortest counterexample, or 0 if the bug has none.
+        // shortest() is the length of the bug's committed counterexample, or 0 if it has none.
         String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
         return List.of(
                 bug.id(),
@@ -100,7 +100,7 @@ final class ModelCatalogs {
      *
      * @param sentence a description of the mistake
      * @param breaks the property that the bug violates
-     * @param shortest the number of steps in its shortest counterexample, or 0 if it has none
+     * @param shortest the number of steps in its committed counterexample, or 0 if it has none
      */
     private record BugJson(
             String id,

@@ -29,7 +29,7 @@ record PresetEntryJson(
                 disabledOperations(preset));
     }
 
-    /** The sizes of the model, by their JSON keys. The last three are left out if the preset does not use them. */
+    /** The sizes of the model, by their JSON keys. The last three are left out at their minimum. */
     private static Map<String, Integer> boundsByName(Bounds bounds) {
         Map<String, Integer> numbers = new LinkedHashMap<>();
         numbers.put("mms", bounds.mms()); // processes

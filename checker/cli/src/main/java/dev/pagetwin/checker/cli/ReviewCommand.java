@@ -67,7 +67,7 @@ final class ReviewCommand extends Command {
     @Option(names = "--json", description = "Print results as JSON.")
     private boolean json;
 
-    /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
+    /** @throws BadInput if the series is unknown, an option does not apply, or {@code --out} is not writable */
     @Override
     public Integer call() {
         boolean comparesPolicies = policies.isRequestedFor(seriesName);

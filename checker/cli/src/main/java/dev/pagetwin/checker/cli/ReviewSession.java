@@ -19,8 +19,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What all modes of {@link ReviewCommand} need while they work: they run searches with a progress line, print each part
- * of the report as soon as it is known, and write counterexamples. Closing the session ends the progress line.
+ * What the modes of {@link ReviewCommand} share. A session runs searches with a progress line, prints each part of the
+ * report as soon as it is known, and writes counterexamples. Closing the session ends the progress line.
  */
 final class ReviewSession implements AutoCloseable {
     private final Command command;

@@ -42,7 +42,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * or fail.
  *
  * <p>The steps are replayed on the specification and on a <em>design</em>, which is the implementation under test. A
- * run that fails is displayed by {@link CexShow}, and a run that passes by this class.
+ * counterexample or a failing step file is displayed by {@link CexShow}, and a passing step file by this class.
  */
 public final class StepShow {
     /** Begins a comment in a step file. A passing run is printed in that syntax. */
@@ -74,7 +74,7 @@ public final class StepShow {
     }
 
     /**
-     * Whether the steps will be replayed on a design. They are not if a counterexample is only printed with
+     * Whether the output depends on running the steps on a design. It does not if a counterexample is only printed with
      * {@code --json} or {@code --quiet}, since that output comes straight from the file. The caller should then reject
      * {@code --design}.
      */

@@ -42,7 +42,7 @@ final class WatchRound {
         RunResult run(DesignOptions design, @Nullable Counterexample lastFailure, RunContext context);
     }
 
-    /** @param counterexampleFile the file to which the check has written its first failure, or null */
+    /** @param counterexampleFile the file to which the check has written its first new failure, or null */
     record Finished(RunResult result, @Nullable Path counterexampleFile) {}
 
     /** Ends a round without a result. */
@@ -133,7 +133,7 @@ final class WatchRound {
         }
     }
 
-    /** The counterexample of the first failing test that has one, or null. */
+    /** The first counterexample of a failure that the baseline does not accept, or null. */
     private static @Nullable Path firstCounterexampleFile(RunResult result, RunContext context) {
         return result.tests().stream()
                 .filter(context::failsRun)

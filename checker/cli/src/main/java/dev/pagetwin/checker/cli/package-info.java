@@ -1,2 +1,2 @@
-/** The commands of the first program. They parse options, and leave the work to {@code model.check}. */
+/** The commands of {@code pagetwin}, except those of {@code pagetwin linux}. */
 package dev.pagetwin.checker.cli;

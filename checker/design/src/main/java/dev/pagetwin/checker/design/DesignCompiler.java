@@ -86,7 +86,7 @@ final class DesignCompiler {
 
     private static void setLocations(StandardJavaFileManager files, List<Path> libraries, Path classes)
             throws IOException {
-        // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design runs.
+        // If both the user and pagetwin's jar have a library, javac uses the user's version.
         List<Path> classpath = new ArrayList<>(libraries);
         classpath.addAll(DesignClassPath.entriesOf(DesignCompiler.class.getClassLoader()));
         files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);

@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Guesses whether a class is part of the user's design (the implementation under test), or belongs to a library that
- * the design uses. {@link DesignClassLoader} treats the two differently. A class counts as the user's own in any of
- * these cases:
+ * the design uses. {@link DesignClassLoader} treats the two differently. A whole package counts as the user's own if
+ * any of these holds for the first of its classes that is looked up:
  *
  * <ul>
  *   <li>The class lies in a directory, and not in a jar.

@@ -315,8 +315,8 @@ public final class UserDesign implements Design {
 
     /**
      * Returns the error for a failure that does not repeat with the same steps. The message names identity hash codes
-     * as the likely cause. Random numbers, clocks and threads cannot be the cause, since pagetwin stops a design as
-     * soon as it uses them.
+     * as the likely cause. It leaves out random numbers, clocks and threads, since pagetwin stops a design at the
+     * usual calls for these.
      */
     @Override
     public RuntimeException exceptionForUnrepeatedFailure() {

@@ -15,8 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and
  *       measure line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
  *   <li>{@link DesignConstructors} finds the constructor for the parameters in a name such as {@code Pool(8,true)}.
- *   <li>The {@link Inspector} tries the design out on many swap-outs, to learn in which fields the design keeps saved
- *       tags. Later runs look for leaks in those fields.
+ *   <li>If the design saves tags, the {@link Inspector} tries it out on many swap-outs, to learn how many objects may
+ *       remain in each field once swap is empty. Later runs use that to find leaks.
  * </ol>
  */
 final class UserDesignLoader {

@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the {@link #requirements}: presets, operations and designs to cover.
- *   <li>Each run reports its start, its steps and its end.
+ *   <li>The runs report their starts, steps and ends. Only the first run of each chain is counted.
  *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} lists any.
  *       Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
  * </ol>

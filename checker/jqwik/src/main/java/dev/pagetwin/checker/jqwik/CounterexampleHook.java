@@ -47,8 +47,8 @@ import org.apiguardian.api.API;
  * <ul>
  *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook
  *       fails it.
- *   <li>If the property has failed with a divergence, jqwik has already shrunk the chain by removing actions. The hook
- *       minimises the chain further by removing single steps. Then it writes the remaining steps to a counterexample
+ *   <li>If the property has failed with a divergence, the hook minimises the steps and the machine. (If the steps came
+ *       from a chain, jqwik has already shrunk it.) Then the hook writes the remaining steps to a counterexample
  *       file, and replaces the property's error by an error that names the file.
  * </ul>
  */
@@ -68,7 +68,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
 
     /**
      * Runs one try, which is one call of the property's method. Then records which of the chains among the parameters
-     * the method has run. A chain on which {@code run()} is never called tests nothing, and will fail the property.
+     * the method has run. A chain parameter on which no try calls {@code run()} will fail the property.
      */
     @Override
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {

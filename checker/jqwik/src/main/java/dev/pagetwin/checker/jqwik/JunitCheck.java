@@ -117,7 +117,8 @@ public final class JunitCheck implements FailureWriter {
         Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
-            // A check may end early, at a bug in pagetwin's own implementation. That bug is then the result.
+            // A check may end early, at a bug in pagetwin's own implementation or at a failure that cannot be shrunk,
+            // such as a hang. That failure is then the result.
             RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), /* writer= */ this, context);
             reportToJunit(result);
             return result;

@@ -231,8 +231,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
-        // A step may be wrapped in a Raced, which adds an access by another CPU. Raced.withoutRace unwraps it, so
-        // that the user's condition need not know about races.
+        // A step may be wrapped in a Raced, which adds another CPU's access or held lock. Raced.withoutRace
+        // unwraps it, so that the user's condition need not know about races.
         copy.allowed = allowed.and(op -> condition.test(Raced.withoutRace(op)));
         return copy;
     }
@@ -264,9 +264,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /**
      * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like all
-     * other steps, but {@link #only}, {@link #without} and {@link #where} do not apply to them. Each chain may have a
-     * machine of another size, so take the ids of processes and pages from {@code twin.machine().bounds()}. jqwik may
-     * remove earlier actions, so expect any state. The property fails if the action never runs.
+     * other steps, but {@link #only}, {@link #without}, {@link #where} and {@link #withMaxSteps} do not restrict them.
+     * Each chain may have a machine of another size, so take the ids of processes and pages from
+     * {@code twin.machine().bounds()}. jqwik may remove earlier actions, so expect any state. The property fails if the
+     * action never runs.
      *
      * @param weight how often jqwik picks the action, relative to the other actions. For comparison, a single step has
      *     the weight 30, and "swap out" has the weight 10

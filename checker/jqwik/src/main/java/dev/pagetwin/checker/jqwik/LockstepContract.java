@@ -59,7 +59,7 @@ public abstract class LockstepContract {
     /**
      * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule. Besides ordinary random
      * runs, the schedule has replays of known counterexamples, runs on machines of real size, and exhaustive runs. For
-     * a user's design, 2,000 runs are enough to include all runs of real size and all exhaustive runs.
+     * a user's design, 2,000 runs include the first lap through the machines of real size, and all exhaustive runs.
      */
     private static final int DEFAULT_RUNS = 2_000;
 
@@ -191,9 +191,9 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design agrees with the specification in every reachable state. The test is skipped, with the reason, if the
-     * design's state cannot be copied, or if the design has infinitely many states. The design's {@code @Sometimes}
-     * conditions are not checked here, but in {@link #searchAgrees}.
+     * The design agrees with the specification in every reachable state of the {@link #presets}. The test is skipped,
+     * with the reason, if the design's state cannot be copied, or if the design has infinitely many states. The
+     * design's {@code @Sometimes} conditions are not checked here, but in {@link #searchAgrees}.
      *
      * @throws AssertionError if the design diverges, or the search of a preset is incomplete
      * @throws TestAbortedException if the design's states cannot be copied or are endless

@@ -114,12 +114,12 @@ final class MmActions {
         return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), op -> takeStep("step ", op));
     }
 
-    /** Takes one enabled step, and then finishes all unfinished calls. */
+    /** Takes one enabled step, and then finishes all unfinished calls except swapoff. */
     private Action.Dependent<Twin> wholeCall() {
         return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), this::makeCall);
     }
 
-    /** Makes a whole call, while another CPU uses a PTE in the middle of each step. */
+    /** Makes a whole call, while another CPU uses a PTE in the middle of each step that permits this race. */
     private Action.Dependent<Twin> racingCall() {
         return twin -> drawOrSkip(arbitraries.racedOps(twin.machine()), this::makeCallWithRace);
     }
@@ -156,7 +156,7 @@ final class MmActions {
         return twin -> drawOrSkip(arbitraries.faultingLoads(twin.machine()), this::faultAndLoad);
     }
 
-    /** Finishes all calls that earlier actions have left unfinished. */
+    /** Finishes all calls that earlier actions have left unfinished, except swapoff. */
     private Action.Dependent<Twin> finishAllWork() {
         return twin -> {
             if (!hasNextStep(goals.finishAllWork(), twin.machine())) {
@@ -194,7 +194,7 @@ final class MmActions {
 
     /**
      * {@code raced} holds the call's first step, and what the other CPU does during that step. The other CPU does the
-     * same during each later step.
+     * same during each later step in which that is possible.
      */
     private Transformer<Twin> makeCallWithRace(Raced raced) {
         return transformers.following(OpText.brief(raced), () -> {
@@ -220,7 +220,7 @@ final class MmActions {
 
     // ---- Goals. A goal gives the next step for a state m, or null when it is done.
 
-    /** A goal that takes the given step, and then finishes all unfinished calls. */
+    /** A goal that takes the given step, and then finishes all unfinished calls except swapoff. */
     private Goal wholeCallFrom(Op first) {
         return justStep(first).then(goals.finishAllWork());
     }

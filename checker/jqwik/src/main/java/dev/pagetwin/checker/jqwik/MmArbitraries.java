@@ -47,8 +47,8 @@ import net.jqwik.api.Tuple.Tuple2;
  */
 final class MmArbitraries {
     /**
-     * In a race, another CPU uses a PTE just before an operation accesses that PTE for the nth time. This is the
-     * largest n that is drawn, since few operations access a PTE more often.
+     * In a race, another CPU uses a PTE just before an operation's nth read or nth write of that PTE. This is the
+     * largest n that is drawn. For GUP-fast, n is counted differently: see {@link PteRace}.
      */
     private static final int MAX_PTE_ACCESSES = 4;
 
@@ -134,7 +134,7 @@ final class MmArbitraries {
 
     /**
      * Draws a store of tags to a writable MTE mapping: either one tag, or tags for a whole page as a heap allocator
-     * sets them. The tag is nonzero, unless 0 is the only tag value of the machine.
+     * sets them. The drawn tag, which is the highest for a whole page, is nonzero unless the machine has only tag 0.
      */
     Optional<Arbitrary<Access>> tagStores(Machine m) {
         Arbitrary<Integer> granules = uniformBetween(0, m.bounds().granules() - 1);

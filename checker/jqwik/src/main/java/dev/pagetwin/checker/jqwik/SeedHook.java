@@ -13,8 +13,9 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.apiguardian.api.API;
 
 /**
- * Sets the random seed and the number of tries of a jqwik property, and prints the seed before the property runs. The
- * values come from system properties ({@link TestOptions}), unless the {@code @Property} annotation has its own.
+ * Sets the random seed of a jqwik property, and prints it before the property runs. If the property takes a chain, also
+ * sets its number of tries. The values come from system properties ({@link TestOptions}), unless the {@code @Property}
+ * annotation has its own.
  *
  * <p>The hook acts only on pagetwin's properties. Their parameter is either a chain (a random sequence of actions) or
  * the seed for pagetwin's own random search. jqwik loads this class as a service.

@@ -23,8 +23,8 @@ import org.opentest4j.TestAbortedException;
  *
  * <ul>
  *   <li>Shrinking must not drift to another bug. jqwik tells failures apart only by the error's class and the line of
- *       the property that threw it. Both are the same for every failing chain. So if a candidate fails in another way
- *       than the original chain, this hook reports that the candidate has passed.
+ *       the property that threw it. Both are the same for every divergence from the specification. So if a candidate
+ *       fails in another way than the original chain, this hook reports that the candidate has passed.
  *   <li>No try may run after the property has ended. When shrinking times out, jqwik ends the property, but leaves the
  *       shrinking thread running. So this hook waits for the current try, and refuses later tries.
  * </ul>

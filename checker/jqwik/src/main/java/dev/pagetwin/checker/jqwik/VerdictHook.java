@@ -14,8 +14,8 @@ import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 
 /**
- * Prints pagetwin's PASS line for a jqwik property that has run chains (random sequences of actions) and has passed.
- * The hook also hides two kinds of jqwik's own output:
+ * Prints pagetwin's PASS line for a jqwik property that has run chains (random sequences of actions) or pagetwin's own
+ * search, and has passed. The hook also hides two kinds of jqwik's own output:
  *
  * <ul>
  *   <li>the long tables of statistics, unless the test asks for them;

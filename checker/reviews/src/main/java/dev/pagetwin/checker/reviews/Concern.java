@@ -12,7 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param property the invariant at risk
  * @param preset the name of the model configuration to search
  * @param bug the bug that the question uncovers, or null
- * @param asPosted whether to search the unfixed series; possible if the preset reaches none of its bugs
+ * @param asPosted for a question without a bug, whether to search the unfixed series. That is possible if the preset
+ *     reaches none of the series' bugs
  */
 public record Concern(
         String question,
@@ -41,7 +42,7 @@ public record Concern(
     }
 
     /**
-     * A question that uncovers a bug which a released kernel has too. The steps of such a bug must not be committed
+     * A question that uncovers a bug whose steps might harm a released kernel. Such steps must not be committed
      * (see counterexamples/README.md), so a search of this design and preset must find them.
      *
      * @param compare {@code STATE} to compare the whole state with the specification's, or {@code RESULTS} to compare

@@ -118,7 +118,7 @@ final class PresetSearcher {
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }
 
-    /** Why a search proves nothing, or null if it has covered every state. */
+    /** Why a search is no proof, or null if it is one. */
     private static @Nullable String whyIncomplete(ExplorationResult explored) {
         if (!explored.isExhausted()) {
             return "the search ended early";

@@ -54,7 +54,7 @@ public final class ReviewAnswerer {
      *
      * @param preset the model configuration searched
      * @param explored states visited, or steps taken at random or replayed
-     * @param incompleteBecause why the search is no proof, or null if it covered every state
+     * @param incompleteBecause why the search is no proof, or null if it is one
      * @param counterexample the failing trace, or null
      */
     public record Answer(
@@ -64,7 +64,7 @@ public final class ReviewAnswerer {
             @Nullable String incompleteBecause,
             @Nullable Counterexample counterexample) {
 
-        /** Whether the search covered every state. */
+        /** Whether the search has covered every state, and has no other gap. */
         public boolean isComplete() {
             return incompleteBecause == null;
         }
@@ -76,8 +76,8 @@ public final class ReviewAnswerer {
     }
 
     /**
-     * Answers each question of a review for one design. The questions that a replay can answer go first, since they
-     * need no search.
+     * Answers each question of a review for one design. A question that can pass only once the known bugs are fixed is
+     * checked on the fixed series instead. The questions that a replay can answer go first, since they need no search.
      *
      * @param listener gets each answer as soon as it is known
      * @return the answers, in the order of the questions

@@ -47,7 +47,7 @@ final class SparkCluster implements SearchCluster {
 
     private final JavaSparkContext spark;
 
-    /** The minimum time between two checkpoints of a search. */
+    /** The minimum time between two checkpoints of a search's states. */
     private final Duration checkpointInterval;
 
     /** The directory for checkpoints, or null if there is none. */

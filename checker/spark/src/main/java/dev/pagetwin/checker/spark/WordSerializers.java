@@ -7,7 +7,7 @@ import com.esotericsoftware.kryo.io.Output;
 import dev.pagetwin.checker.model.explore.engine.Slice;
 import org.apache.spark.serializer.KryoRegistrator;
 
-/** Serialises long arrays verbatim: state keys are hashes and do not compress. */
+/** Serialises long arrays verbatim, because state keys may be hashes, which do not compress. */
 public final class WordSerializers implements KryoRegistrator {
     @Override
     public void registerClasses(Kryo kryo) {

@@ -62,8 +62,8 @@ public class AdiRepaired extends Adi {
     public void doSwapPage(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {}
 
     /**
-     * Restores the saved tags and frees them. If another process has already restored the page's tags, it may have
-     * changed them since. In that case the saved tags are only freed.
+     * Restores the saved tags and frees them. A page that never left memory, or that another process has swapped in,
+     * has tags already, which may be newer. In that case the saved tags are only freed.
      */
     @Override
     public void restoreOne(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {

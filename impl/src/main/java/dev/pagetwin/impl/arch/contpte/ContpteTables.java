@@ -10,9 +10,9 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * The PTE accessors of arm64, which hide its contpte optimisation from core mm. A <em>block</em> is an aligned group of
- * {@code CONT_PTES} PTEs. Once a block maps consecutive pages of one folio, the accessors <em>fold</em> it: they set
- * {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of the block changes, they
- * <em>unfold</em> it. The superclass does the folding and unfolding.
+ * {@code CONT_PTES} PTEs. If a block maps consecutive pages of one folio when its last PTE is set, the accessors
+ * <em>fold</em> it: they set {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of
+ * the block changes in more than young or dirty, they <em>unfold</em> it. The superclass folds and unfolds.
  *
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so {@link #get} gathers these bits from
  * the whole block. The inherited {@link #readRaw} does not: a <em>word</em> is one PTE as it is stored.

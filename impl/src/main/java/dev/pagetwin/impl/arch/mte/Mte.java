@@ -12,9 +12,10 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 /**
  * The hooks with which arm64 handles the memory tags (MTE) of pages in RAM. Subclasses add the hooks for swap.
  *
- * <p>A page's tags are zeroed when the page is allocated for a {@code VM_MTE} VMA, or else just before a PTE first
- * allows access to them. Copying a page copies its tags. To initialise the tags, a task takes {@code PG_mte_lock},
- * then writes the tags, and then sets {@code PG_mte_tagged}. Freeing a page clears both flags, but not the tags.
+ * <p>A page's tags are zeroed when it is allocated zeroed for a {@code VM_MTE} VMA, or else just before a PTE first
+ * allows access to them. Copying a tagged page copies its tags. To initialise the tags, a task takes
+ * {@code PG_mte_lock}, writes the tags, and sets {@code PG_mte_tagged}. Freeing a page clears both flags, but not the
+ * tags.
  *
  * <p>{@code @Guarantee.By} promises that a method does no more than the named guarantees allow, so that the kernel's
  * loops over many pages may skip the call. An override without the annotation is always called.

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 
 /**
  * Compresses uniformly tagged pages only, as considered in the review of the first MTE swap series. Such a page's tag
- * is kept in the index entry itself, like an XArray value, so saving it allocates nothing.
+ * would fit in the index entry itself, like an XArray value. The model uses the usual store, but counts no allocation.
  */
 public class MteInline extends MteSwapTags {
     @Override

@@ -66,7 +66,7 @@ public class MteSpilled extends MteSwapTags {
         }
     }
 
-    /** Skips a page that never left the swap cache. Its slot was not read or prefetched, but it still has its tags. */
+    /** Skips a page that has tags. It may never have left the swap cache, so its slot may not be prefetched. */
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         if (!env().tagged(pfn)) {

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>This class is the default implementation of the architecture's hooks. It keeps the tags in a
- * {@link SavedTagStore}. Its subclasses choose another store, or override one protected method, often to plant a bug
+ * {@link SavedTagStore}. Its subclasses choose another store, or override a few methods, often to plant a bug
  * for the checker to find. {@code env()} gives access to the kernel's pages and slots.
  *
  * <p>{@code @Guarantee.By} promises something about a method, such as "saving does nothing for an untagged page". The

@@ -38,7 +38,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  * <p>A page may get tags before it has storage. Those tags are <em>parked</em> in a map by PFN, until the page gets
  * storage or is freed.
  *
- * <p>This class is the standard behaviour. Subclasses override its protected methods, to model other schemes or bugs.
+ * <p>This class is the standard behaviour. Subclasses override its methods, to model other schemes or bugs.
  */
 public class TagStorage {
     /** The kernel's page frames. */
@@ -57,7 +57,7 @@ public class TagStorage {
     /** The size in bytes of one page's <em>packed</em> tags, which are stored two to a byte. */
     private final int tagBytes;
 
-    /** The number of pages with tags in each block, indexed by its first PFN. */
+    /** The number of users of each block, indexed by its first PFN. */
     private final int[] users;
 
     /** 1 at the first PFN of each block that a page fault has begun to reserve. */
@@ -165,7 +165,7 @@ public class TagStorage {
         return usesTags;
     }
 
-    /** The number of pages with tags in the block that starts at this PFN. */
+    /** The number of users of the block that starts at this PFN. A user need not have tags yet. */
     public int users(@PfnNo int block) {
         return users[block];
     }
@@ -356,7 +356,7 @@ public class TagStorage {
 
     // ---- for a subclass that keeps blocks without users, as HookedTagStorage may
 
-    /** Called before any frame is allocated, so that a subclass can give back the frame's block. */
+    /** Called before the page allocator hands out a frame, so that a subclass can give back the frame's block. */
     public void beforeAllocation(@PfnNo int frame) {}
 
     /** Gives back each block that has no users, and describes to {@code report} each block for which that fails. */

@@ -138,8 +138,8 @@ public class Age extends KernelPath {
         if (writer.overlapped()) {
             return result;
         }
-        // The PTE was old already, so the aging never wrote it. The store has therefore run after the aging, and has
-        // made the PTE young. Age again, to get the same result as if the store had come first.
+        // The aging never wrote the PTE: it may skip one that is old already. So the store has run after the aging, and
+        // has made the PTE young. Age again, to get the same result as if the store had come first.
         return clearYoung(mm, va, pages);
     }
 

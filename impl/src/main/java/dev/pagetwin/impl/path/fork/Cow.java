@@ -38,8 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
  * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * the step may run. The small protected methods exist for the subclass {@code Unshare}, and for subclasses with a
+ * deliberate bug, which the checker must then find.
  */
 public class Cow extends KernelPath {
     public Cow(Core k) {

@@ -16,8 +16,8 @@ import dev.pagetwin.spec.id.ZapReason;
 
 /**
  * The fork system call ({@code dup_mmap} and {@code copy_pte_range}). The step {@link #fork} creates the child and
- * copies all VMAs at once. Each {@link #copyPte} then copies one non-empty PTE. Other threads may run between these
- * steps. Meanwhile, {@code k.calls} remembers the child and the address of the next PTE.
+ * copies the VMAs at once. Each {@link #copyPte} then copies one non-empty PTE or PMD. Other threads may run between
+ * these steps. Meanwhile, {@code k.calls} remembers the child and the address of the next PTE.
  *
  * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
  * {@code k.mms} has the VMAs and page tables. {@code k.arch} is the architecture's code for memory tags, which is told
@@ -32,7 +32,10 @@ public class Fork extends KernelPath {
         super(k);
     }
 
-    /** Creates the address space {@code child} with the VMAs of {@code mm}, and starts to copy the PTEs. */
+    /**
+     * Creates the address space {@code child} with the VMAs of {@code mm}, except those with {@code VM_DONTCOPY}, and
+     * finds the first PTE to copy.
+     */
     public long fork(int mm, int child) {
         Rejection rejection = k.guards.canBeginCall(mm);
         if (rejection != null) {
@@ -70,7 +73,7 @@ public class Fork extends KernelPath {
     }
 
     /**
-     * Copies the next PTE.
+     * Copies the next PTE or PMD.
      *
      * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
      */

@@ -87,7 +87,7 @@ public class ZeroPage extends KernelPath {
         return PteCodec.isZero(k.mms.pte(mm, va)) ? k.guards.canAllocate(pfn, mte) : Rejection.NOT_ZERO_PAGE;
     }
 
-    /** {@code vma_alloc_zeroed_movable_folio}: for a tagged VMA the tags are zeroed with the data. */
+    /** {@code vma_alloc_zeroed_movable_folio}: in a tagged VMA, also zeroes the tags if the page gets tag storage. */
     protected void allocZeroed(@PfnNo int pfn, boolean mte) {
         k.pages.alloc(pfn, /* zero= */ true, mte);
     }

@@ -52,8 +52,8 @@ public class Batch extends KernelPath {
     // ---- fork
 
     /**
-     * {@code copy_present_ptes}: shares a batch with the child, copy-on-write. The batch ends before the first pinned
-     * page, and where the dirty bit changes.
+     * {@code copy_present_ptes}: shares a batch with the child, copy-on-write. The batch ends before the first
+     * exclusive page of a pinned folio, and where the dirty bit changes.
      */
     public long fork(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.FORKING);

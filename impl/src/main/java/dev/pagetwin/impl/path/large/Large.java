@@ -29,7 +29,7 @@ public class Large extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
-        // vma_alloc_folio: for a tagged VMA the tags of each page are zeroed with the data.
+        // vma_alloc_folio: in a tagged VMA, also zeroes the tags if the folio gets tag storage.
         k.pages.alloc(pfn, order, /* zero= */ true, mte);
         k.mapping.mapForWriteFault(mm, va, pfn, mte);
         return ResultCode.OK;

@@ -50,7 +50,7 @@ final class LargeLazyFree extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean cached = k.frames.inSwapCache(pfn);
-        // Linux locks the folio only to remove it from the swap cache or to clear its dirty flag.
+        // The step needs the folio lock only to remove the folio from the swap cache or to clear its dirty flag.
         boolean needsLock = cached || k.frames.dirty(pfn);
         boolean staysInSwapCache = cached && !k.release.canFreeSwap(pfn);
         // The content may be discarded if no other process maps the folio, or if the others would lose nothing.

@@ -166,13 +166,13 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /**
-     * Ends the fault. Other threads may have changed the PTEs or the swap cache since the read:
+     * Ends the fault. {@link #read} does not check the PTEs, and other threads may have run since:
      *
      * <ul>
-     *   <li>If nothing has changed, maps the whole folio.
+     *   <li>If the folio still holds its slots, and all PTEs match those slots, maps the whole folio.
      *   <li>If the faulting PTE has changed, or the folio has left the swap cache, fails with EAGAIN.
-     *   <li>If only another PTE has changed, drops the folio and fails with EAGAIN. But a folio that is in use must
-     *       stay in the swap cache, so then maps just the faulting page.
+     *   <li>If only another PTE does not match, drops the folio and fails with EAGAIN. But a folio that is in use
+     *       must stay in the swap cache, so then maps just the faulting page.
      * </ul>
      *
      * @param writable whether an exclusive page gets a writable PTE
@@ -195,13 +195,12 @@ public class LargeSwapIn extends KernelPath {
         // Since the read, the folio may have been removed from the swap cache. That cannot happen with bypass.
         boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
         if (folioHoldsSlot && ptesStillMatchSlots(mm, firstVa, firstSlot, pages)) {
-            // Nothing has changed: map the whole folio.
             k.calls.end(mm);
             mapFolio(mm, Ids.vpn(firstVa), Ids.slot(firstSlot), head, bypass, writable);
             return ResultCode.OK;
         }
         if (bypass) {
-            // Some PTE has changed, so the folio cannot be mapped whole. Mapping a part would strand the other pages,
+            // A PTE does not match, so the folio cannot be mapped whole. Mapping a part would strand the other pages,
             // because no later fault could find them in the swap cache. Free the folio, and let the fault start again.
             k.calls.end(mm);
             k.release.put(pfn);

@@ -33,7 +33,7 @@ public class ReplaceFolio extends KernelPath {
         return large.fault(mm, va, order, pfn);
     }
 
-    /** Requires all that a large fault does, except that the range must be populated. */
+    /** The preconditions of a large fault, except that some PTE must be populated. Also forbids a PMD and mlock. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != Rejection.POPULATED) {

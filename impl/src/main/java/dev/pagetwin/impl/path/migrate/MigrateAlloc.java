@@ -9,7 +9,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The start of {@code migrate_folio_unmap}: allocates the destination while the source is still mapped. */
+/** The start of {@code migrate_folio_unmap}: allocates the destination before the source is unmapped. */
 public class MigrateAlloc extends KernelPath {
     private final Migrate migrate;
 

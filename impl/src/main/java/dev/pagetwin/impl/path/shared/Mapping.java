@@ -124,7 +124,7 @@ public class Mapping extends KernelPath {
         return true;
     }
 
-    /** Whether the page has {@code PageAnonExclusive} and a pin. It cannot be shared, swapped out or migrated. */
+    /** Whether the page is exclusive and its folio is pinned. Such a page cannot be shared, swapped or migrated. */
     public boolean isExclusiveAndPinned(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn) && maybePinned(pfn);
     }

@@ -21,7 +21,7 @@ public class PageAlloc extends KernelPath {
     /**
      * {@code get_page_from_freelist} and {@code prep_new_page}: allocates the frame with one reference.
      *
-     * @param zero whether to zero the data and, if {@code tagged}, the tags
+     * @param zero whether to ask for zeroed data. The tags of a {@code tagged} page with tag storage are zeroed too
      * @param tagged whether the page is going to have tags, and so needs tag storage ({@code __GFP_TAGGED})
      */
     public void alloc(@PfnNo int pfn, boolean zero, boolean tagged) {
@@ -36,10 +36,10 @@ public class PageAlloc extends KernelPath {
     /**
      * Allocates a folio with one reference, and lets the caller choose when its tags are initialised.
      *
-     * @param zero whether to zero the data
+     * @param zero whether the caller asks for zeroed data ({@code __GFP_ZERO}). The model zeroes the data in any case
      * @param tagged whether to try to reserve tag storage
-     * @param zeroTags whether to zero the tags together with the data. Tags that are not zeroed here are initialised
-     *     when the folio is mapped
+     * @param zeroTags whether to zero the tags together with the data, if the folio has tag storage. Tags that are not
+     *     zeroed here are initialised when a PTE exposes them
      */
     public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
         int pages = 1 << order;

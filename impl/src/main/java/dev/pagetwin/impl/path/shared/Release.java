@@ -149,8 +149,8 @@ public class Release extends KernelPath {
     }
 
     /**
-     * The last step of a swap-out: calls an arch hook, and then {@link #deleteFromSwapCache}. The folio is clean, so
-     * its slots hold its data. They stay in use if swap entries refer to them.
+     * Ends a swap-out, or an abandoned swap-in of a large folio: calls an arch hook, then {@link #deleteFromSwapCache}.
+     * The folio is clean, so its slots hold its data. They stay in use if swap entries refer to them.
      */
     public void evictCleanFolio(@PfnNo int head) {
         // This hook is the architecture's last chance to save the folio's tags. The calls around it permit it to

@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
  * <p>Before step 3 the hook changes nothing, so it need not really start before step 2. Instead the model runs the
  * whole hook after step 2, and shows it <em>stale</em> flags: they read as clear until the hook takes a lock or writes.
  *
- * <p>Hooks access the page through {@link TagAccess}. That class calls {@link #readsStale} for each read of the flags,
- * and {@link #end} for each lock or write.
+ * <p>Hooks access the page through {@link TagAccess}. That class calls {@link #readsStale} when a hook tests a tagged
+ * page's {@code PG_mte_tagged}, and {@link #end} when it takes a lock or writes tags or tag flags.
  */
 public final class StaleTagFlags {
     /**
@@ -49,7 +49,10 @@ public final class StaleTagFlags {
         hookStateHash = hash;
     }
 
-    /** Runs the losing task's hooks in order. Each hook starts with stale flags for the page {@code pfn}. */
+    /**
+     * Runs the losing task's hooks in order. Each starts with stale flags for the page {@code pfn}, unless an earlier
+     * hook has left {@link #hookStateHash} changed.
+     */
     public void resume(@PfnNo int pfn, Runnable... hooks) {
         hashAtEntry = hookStateHash.getAsLong();
         try {

@@ -48,7 +48,7 @@ public final class TagBuffers {
     private final byte[] snapshotByte = new byte[1];
 
     /**
-     * Is given the live buffers, and returns true if the design no longer has a reference to one of them. Null if
+     * Tests whether the design has lost its reference to one of the given live buffers. Null if
      * {@link #findLostBuffersBy} has not been called.
      */
     private @Nullable Predicate<Set<byte[]>> lostBufferTest;

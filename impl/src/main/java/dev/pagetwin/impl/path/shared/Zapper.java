@@ -25,6 +25,6 @@ public interface Zapper {
     /** Drops the mapping and the reference of a present PTE that the caller has cleared. */
     void zapPresent(long pte, @PfnNo int pfn);
 
-    /** {@code free_swap_and_cache}: decrements the swap count and, at zero, frees an unmapped swap cache page. */
+    /** {@code free_swap_and_cache}: decrements the swap count and, at zero, uncaches an idle, unmapped page. */
     void freeSwapAndCache(@SlotNo int slot);
 }

@@ -83,8 +83,8 @@ public class Punch extends KernelPath {
     }
 
     /**
-     * {@code shmem_free_swap}: tells the architecture that the file's swap entry is gone. Then frees the slot, and its
-     * page in the swap cache if nobody uses that page.
+     * {@code shmem_free_swap}: tells the architecture that the file's swap entry is gone. Then drops the slot's swap
+     * count, and takes its page out of the swap cache unless that page is locked or under writeback.
      */
     protected void freeSwap(int off, @SlotNo int slot) {
         k.arch.shmemFreeSwap(off, slot);

@@ -105,7 +105,7 @@ public class LazyFree extends KernelPath {
     /**
      * Whether {@code mm} may mark a folio lazyfree although other processes map it too. For example, parent and child
      * share a page after fork, and the child gives it up. If the parent's PTE is dirty, its data is safe, because
-     * reclaim never discards a folio that has a dirty PTE. A clean PTE in the parent forbids a new mark.
+     * {@link #discard} leaves a dirty PTE in place. A clean PTE in the parent forbids a new mark.
      *
      * <p>The folio itself must also be clean, unlocked and outside the swap cache.
      */
@@ -140,8 +140,8 @@ public class LazyFree extends KernelPath {
     }
 
     /**
-     * Makes the page lazyfree, and takes it out of the swap cache. Cleans both the page and its PTE, so that a dirty
-     * bit later proves that the process has stored to the page again.
+     * Makes the page lazyfree, and takes it out of the swap cache. Cleans both the page and its PTE, so that a later
+     * store shows as a dirty bit.
      */
     private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.inSwapCache(pfn)) {

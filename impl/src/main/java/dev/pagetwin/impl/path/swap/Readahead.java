@@ -8,7 +8,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code read_swap_cache_async}: reads a slot into the swap cache without restoring its tags. */
+/** {@code read_swap_cache_async}: reads a slot into the swap cache without calling {@code arch_swap_restore}. */
 public class Readahead extends KernelPath {
     public Readahead(Core k) {
         super(k);

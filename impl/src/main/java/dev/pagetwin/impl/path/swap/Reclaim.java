@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #drop} frees the folio.
  * </ol>
  *
- * <p>{@link #putback} ends the isolation early, after any step. The swap device stores no memory tags, so the
+ * <p>{@link #putback} ends the isolation early. The swap device stores no memory tags, so the
  * architecture must save them elsewhere. It does that in {@link #unmap} if {@code k.arch.savesAtUnmap()} is true, and
  * otherwise in {@link #writeback}.
  *
@@ -161,7 +161,7 @@ public class Reclaim extends KernelPath {
 
     /**
      * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM if {@code swap_duplicate} or saving
-     * the tags fails, and with EBUSY if the page is pinned.
+     * the tags fails, and with EBUSY if the page is exclusive and pinned.
      *
      * @param dupFails whether to make {@code swap_duplicate}, which increments the slot's swap count, fail
      * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
@@ -219,7 +219,7 @@ public class Reclaim extends KernelPath {
         return saved;
     }
 
-    /** {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}, or returns false if the page is pinned. */
+    /** {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}. Returns false if a pin prevents it. */
     protected boolean tryShare(@PfnNo int pfn) {
         return k.mapping.tryShare(pfn);
     }

@@ -171,7 +171,7 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Does the work of {@link #map}. Other paths call it too, to finish a write fault or a fault on a large folio.
+     * Does the work of {@link #map}. {@code WritableSwapIn} and {@code LargeSwapIn} call it too.
      *
      * @param allowWrite whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only
      */

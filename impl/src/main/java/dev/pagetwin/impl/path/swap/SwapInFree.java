@@ -86,7 +86,7 @@ public class SwapInFree extends KernelPath {
     }
 
     /**
-     * Does the work of {@link #setPte}. A write fault calls this method directly.
+     * Does the work of {@link #setPte}. {@code WritableSwapIn} calls this method too, to map the page writable.
      *
      * @param writable whether the PTE gets write access, if the VMA permits that
      */

@@ -165,7 +165,7 @@ public class Storage extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Gives the folio its tag storage, and ends the fault. */
+    /** Gives the folio its tag storage, maps it if it is a new folio, and ends the fault. */
     private void finishReservation(int mm, @PfnNo int pfn) {
         k.storage.finishReservation(pfn);
         boolean isNewFolio = k.calls.allocating(mm);

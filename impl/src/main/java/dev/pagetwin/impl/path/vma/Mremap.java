@@ -299,7 +299,7 @@ public class Mremap extends KernelPath {
 
     /**
      * Records the first non-empty PTE at or after the address {@code at} as the next to move. If there is none, removes
-     * the old VMA and ends the call.
+     * the source's VMA (in a rollback, that is the new VMA) and ends the call.
      */
     public void proceed(int mm, int at) {
         @VpnNo int from = k.calls.va(mm);

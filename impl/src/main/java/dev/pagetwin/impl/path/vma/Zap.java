@@ -47,7 +47,7 @@ public class Zap extends KernelPath implements Zapper {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
-        // No PTE is left if reclaim has cleared the last ones meanwhile.
+        // No PTE is left if reclaim or a hole punch has cleared the last ones meanwhile.
         if (va != Ids.NO_VPN) {
             zapPteOrPmd(mm, va, k.calls.reason(mm));
         }

@@ -12,7 +12,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A device that shares a process's page tables (SVA), without hardware access or dirty flag updates. */
+/** A device that shares a process's page tables (SVA), but cannot set the access or dirty flag itself. */
 public final class Smmu {
     private Smmu() {}
 

@@ -44,7 +44,7 @@ final class ArgValues {
             case "len", "size" -> IntStream.rangeClosed(1, bounds.vas()).boxed().toList();
             // The order of a large folio. bounds.order() is the largest order in the model.
             case "order" -> IntStream.rangeClosed(1, bounds.order()).boxed().toList();
-            // The order after a split. Anonymous folios of order 1 do not exist.
+            // The order after a split. Linux has no anonymous folios of order 1.
             case "into" ->
                 IntStream.range(0, Math.max(1, bounds.order()))
                         .filter(order -> order != 1)

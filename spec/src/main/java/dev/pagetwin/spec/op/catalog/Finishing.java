@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state, in which no call, reclaim, migration or swapoff is in progress.
  *
  * <p>New system calls, signals and injected failures are not finishing steps. They could break the kernel out of an
- * endless retry, and the check would then miss that bug.
+ * endless retry, and the check would then miss that bug. {@link #mayFinishIn} makes an exception for lack of memory.
  */
 public final class Finishing {
     /** Steps that complete nothing themselves, but that swapoff needs to empty its device. */
@@ -91,7 +91,7 @@ public final class Finishing {
 
     /**
      * Whether one of the {@link #steps} may be used to finish work in this state. Readahead may be used only during a
-     * swapoff, and migration only during a reservation of tag storage.
+     * swapoff, and migration's isolate, unmap and copy only during a reservation of tag storage.
      *
      * <p>A step that gives up for lack of a page may be used only if no taggable frame is free. Linux then returns
      * ENOMEM. Without such steps, a small model that runs out of frames would seem to be deadlocked.

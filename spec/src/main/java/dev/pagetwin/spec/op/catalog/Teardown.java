@@ -76,7 +76,7 @@ public final class Teardown {
                 .toList();
     }
 
-    /** The pages and swap slots that are not free. A soft-offlined page is never freed, by design. */
+    /** The pages and swap slots that are not free, except soft-offlined pages, which are never freed. */
     public static List<Id> allocatedIds(Machine m) {
         List<Id> allocated = new ArrayList<>();
         m.folios().forEach((page, folio) -> {

@@ -25,9 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * operation's result. The earlier operations keep their effect.
  *
  * <p>{@code guard} returns null if the step is allowed in the state {@code m}. Here it checks at most that the range
- * exists. {@code step} runs the sequence, by {@link BulkSteps} or {@link BulkSwap}. A range is {@code len} pages from
- * the address {@code va} on. In {@code @Operation}, {@code kernel} names the Linux function that is modelled, and
- * {@code text} is what a trace prints.
+ * and its frames exist. {@code step} runs the sequence, by {@link BulkSteps} or {@link BulkSwap}. A range is
+ * {@code len} pages from the address {@code va} on. In {@code @Operation}, {@code kernel} names the Linux function that
+ * is modelled, and {@code text} is what a trace prints.
  */
 public sealed interface Bulk extends Op {
     @Override

@@ -89,7 +89,7 @@ class BulkSteps {
             return mustClearTagsFirst ? new Mprotect.ClearTags(mm) : change;
         }
         if (call instanceof Call.Moving move) {
-            // next() is the next PTE to move. It is null while mremap is still unmapping the destination range.
+            // next() is the next PTE to move. It is null while mremap is unmapping the destination or the old tail.
             return move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
         }
         // The remaining calls are munmap and exit, which clear their PTEs one by one.

@@ -129,7 +129,7 @@ final class BulkSwap extends BulkSteps {
         return outcome();
     }
 
-    /** Swaps in each page of a process that is on the device. */
+    /** Swaps in each private page that is on the device, in all processes. */
     private void unusePrivatePages(SwapDeviceId device) {
         Bounds bounds = machine().bounds();
         for (MmId mm : machine().mms().keys()) {

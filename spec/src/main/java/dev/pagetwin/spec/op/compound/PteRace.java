@@ -135,8 +135,8 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /**
-     * Whether the implementation has lost a dirty bit: some folio or PTE is dirty in {@code allowed}, but not in
-     * {@code actual}.
+     * Whether the implementation has lost a dirty bit: some folio, or some PTE of this process, is dirty in
+     * {@code allowed}, but not in {@code actual}.
      *
      * @param actual the implementation's state after the race
      * @param allowed a state that the specification allows after the race

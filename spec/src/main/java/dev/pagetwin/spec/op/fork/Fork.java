@@ -31,8 +31,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies the inheritable VMAs without {@code VM_LOCKED}; {@code fork.copy-pte} then copies the PTEs one by one.
- * Locks: {@code mmap_lock} of both (write), until the last PTE.
+ * fork copies the inheritable VMAs, and clears {@code VM_LOCKED} in the copies. {@code fork.copy-pte} then copies the
+ * PTEs of private VMAs one by one. Locks: {@code mmap_lock} of both (write), until the last PTE.
  *
  * @param mm the parent
  * @param child an address space that does not exist yet

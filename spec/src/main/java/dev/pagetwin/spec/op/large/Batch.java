@@ -37,8 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * repeating its single-PTE step. The last two apply {@code MADV_FREE} to a whole folio, and discard such a folio.
  *
  * <p>{@code guard} returns null if a step is allowed in the state {@code m}, and {@code NOT_LARGE} if the batch has
- * fewer than two PTEs. {@code PteBatch} finds the batch. If its argument {@code write} is true, the PTEs must also
- * agree in their write bit.
+ * fewer than two PTEs or, in the last two steps, is not a whole folio. {@code PteBatch} finds the batch. If its
+ * argument {@code write} is true, the PTEs must also agree in their write bit.
  */
 public final class Batch {
     private static final Predicate<Pfn> ANY_PAGE = page -> true;

@@ -124,7 +124,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /**
-     * khugepaged copies each page with its tags into the new folio. Holes are zeroed, and stay untagged until mapped.
+     * khugepaged copies each page with its tags into the new folio. Holes are zeroed, and stay untagged until mapped,
+     * except with the option {@code scrub}.
      */
     @Operation(kernel = "__collapse_huge_page_copy", ends = CALL, text = "khugepaged copies the pages")
     public record Copy(MmId mm) implements Op {

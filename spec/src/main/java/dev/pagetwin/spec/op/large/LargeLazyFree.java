@@ -74,7 +74,7 @@ final class LargeLazyFree {
         Machine out = PmdMappings.split(m, mm, batch.get(0)); // does nothing unless the folio is PMD-mapped
         for (Va address : batch) {
             Pfn unmapped = m.mm(mm).presentAt(address).page();
-            // The discard acts like MADV_DONTNEED, unless a munmap in progress has already removed the VMA.
+            // The discard acts like MADV_DONTNEED, unless a munmap or exit in progress has already removed the VMA.
             ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
             Mm space = resetExpectedContent(out, out.mm(mm), address, reason);
             out = out.withMm(mm, space.withoutPte(address));

@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A write fault reuses a page of a large folio that only this process refers to. Linux 7.3 does so where 6.12 copies.
- * The folio leaves the swap cache, and only this page becomes exclusive. Locks: as for {@code cow.reuse}.
+ * Unless the page is exclusive already, the folio leaves the swap cache, and only this page becomes exclusive. Locks:
+ * as for {@code cow.reuse}.
  */
 @Operation(kernel = "__wp_can_reuse_large_anon_folio", text = "{mm} reuses the page of its large folio at {va}")
 public record LargeReuse(MmId mm, Va va) implements Op {

@@ -51,7 +51,7 @@ public final class LargeSwapIn {
      *
      * @param page the first frame to read into
      * @param bypass whether the swap cache is skipped. This needs a synchronous device, and a swap count of 1 for the
-     *     faulting slot. The swap counts of the other slots do not matter
+     *     faulting slot. The other slots may have higher swap counts
      */
     @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
@@ -133,9 +133,9 @@ public final class LargeSwapIn {
 
     /**
      * Maps the whole folio if the swap entries of one VMA still match its slots in order, restoring each page's tags
-     * and dropping each swap count. Otherwise, if the folio is in use, maps only the faulting page like
-     * {@code swap-in.map}. If it is unused or bypassed the swap cache, drops it and fails with EAGAIN. Locks:
-     * {@code mmap_lock} (read); folio lock; page table lock.
+     * and dropping each swap count. Otherwise drops the folio and fails with EAGAIN if it bypassed the swap cache, or
+     * if it is unused and the faulting page and its swap entry still have their slot. In all other cases acts like
+     * {@code swap-in.map}. Locks: {@code mmap_lock} (read); folio lock; page table lock.
      */
     @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in folio")
     public record Map(MmId mm) implements Op {

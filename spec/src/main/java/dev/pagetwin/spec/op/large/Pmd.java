@@ -30,8 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps for a transparent huge page (THP) that one PMD maps. A THP has the largest folio order of the model. The
  * model stores a PMD mapping as one PTE for each page, plus a marker at the first address, called a {@link Leaf}.
  *
- * <p>Unmapping, fork, mprotect and mremap handle the whole mapping in one step. An operation on a single page must
- * split the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
+ * <p>Unmapping, fork, mprotect and mremap handle the whole mapping in one step. To unmap or remap a single page, the
+ * kernel must split the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
  * {@code PageAnonExclusive} only in the head page.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to

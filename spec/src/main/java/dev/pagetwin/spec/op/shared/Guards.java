@@ -73,7 +73,7 @@ public final class Guards {
         return canBeginRangeCall(m, mm, va, /* len= */ 1);
     }
 
-    /** A fault or madvise begins on a page of a private VMA. */
+    /** A fault, madvise or KSM scan begins on a page of a private VMA. */
     public static @Nullable Rejection canBeginPrivateFault(Machine m, MmId mm, Va va) {
         Rejection rejection = canBeginFault(m, mm, va);
         if (rejection != null) {

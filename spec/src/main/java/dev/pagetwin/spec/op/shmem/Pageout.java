@@ -94,7 +94,7 @@ public final class Pageout {
      *
      * @param slot the slot to use, or null if none is found
      * @param tagalloc which allocations of this step are made to fail, if any. The step allocates only if the kernel is
-     *     configured to save tags at unmap, not at writeback. Linux then allocates one buffer, for the page's tags
+     *     configured to save tags at unmap, not at writeback. It then allocates one buffer, for the page's tags
      */
     @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op, SavesTags {

@@ -45,7 +45,7 @@ final class ShmemFaults {
 
     /**
      * {@code arch_swap_restore}, {@code shmem_add_to_page_cache}, {@code delete_from_swap_cache} and {@code swap_free}:
-     * no PTE holds the swap entry, so tags are restored before the slot is freed.
+     * the slot is freed now, so the tags are restored now, and not when the page is mapped.
      */
     static Machine moveToPageCache(Machine m, Offset off, Pfn page, SlotId slot) {
         Machine out = Mapping.restoreTags(m, page, slot);

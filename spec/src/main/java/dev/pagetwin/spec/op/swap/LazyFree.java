@@ -40,9 +40,9 @@ public final class LazyFree {
      * {@code MADV_FREE} on one page. A swap entry is freed at once. A mapped page is made clean, removed from the swap
      * cache and marked lazyfree.
      *
-     * <p>The kernel skips a KSM page, a page of a large folio, and a page that is dirty and locked. It also skips a
-     * page that cannot leave the swap cache, and a shared page whose data another process could lose. Locks:
-     * {@code mmap_lock} (read); page table lock; folio lock.
+     * <p>The step skips a KSM page, a page of a large folio (see {@code Batch.Free}), and a page that is dirty and
+     * locked. It also skips a page that cannot leave the swap cache, and a shared page whose data another process could
+     * lose. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on {va}")
     public record Mark(MmId mm, Va va) implements Op {

@@ -31,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code guard} returns null if a step can be taken in the immutable state {@code m}, or else the reason to reject it.
  * {@code step} returns the result and the next state.
  *
- * <p>An {@code Alloc} argument injects failures: {@code injects()} is true if an allocation of the step must fail. If
- * the step would allocate nothing, the guard rejects that with {@code CANNOT_FAIL}. {@code ends = WORK} marks a
+ * <p>An {@code Alloc} argument injects failures: {@code injects()} is true if it asks for one. If the step would
+ * save no tags, the guard rejects a failing {@code tagalloc} with {@code CANNOT_FAIL}. {@code ends = WORK} marks a
  * step that may complete the reclaim of the folio.
  */
 public final class Reclaim {
@@ -40,7 +40,7 @@ public final class Reclaim {
 
     /**
      * Reclaim locks a mapped anonymous folio, allocates one swap slot per page, and adds the folio to the swap cache,
-     * dirty. Locks: folio lock, until writeback, drop or putback.
+     * dirty. Locks: folio lock, until drop, putback or writeback (a synchronous write keeps it).
      *
      * @param slot the first slot to use, or null if none are found
      */
@@ -96,8 +96,8 @@ public final class Reclaim {
 
     /**
      * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit. Fails with ENOMEM if an
-     * allocation fails, and with EBUSY if the page is pinned; the PTE then stays. Locks: folio lock and page table
-     * lock.
+     * allocation fails, and with EBUSY if the page is exclusive and pinned; the PTE then stays. Locks: folio lock and
+     * page table lock.
      *
      * @param dup whether {@code swap_duplicate} succeeds
      * @param tagalloc whether the allocation for saving the tags succeeds, in a kernel that saves them at unmap

@@ -41,7 +41,7 @@ public final class SlotReads {
 
     /**
      * Reads consecutive slots, from {@code first} on, into a new folio that begins at the frame {@code page}. Unless
-     * {@code bypass} is set, the folio enters the swap cache. Its tags are restored later, when it is mapped.
+     * {@code bypass} is set, the folio enters the swap cache. Its tags are not restored yet.
      *
      * @param tagged whether the folio is for a VMA with memory tags
      */

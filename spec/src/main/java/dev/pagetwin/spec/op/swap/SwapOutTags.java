@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class SwapOutTags {
     private SwapOutTags() {}
 
-    /** Whether unmapping this PTE saves the tags of its page. */
+    /** Whether unmapping this PTE must save the tags of its page, and so can fail for lack of memory. */
     static boolean areSavedByUnmapping(Machine m, Pte.Present entry) {
-        // On SPARC (the option scrub) every page has tags, but they are saved only if the PTE is tagged.
+        // SPARC (the option scrub) saves tags only for a tagged PTE. Reclaim.Unmap saves them for an untagged one too.
         boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
         return TagSaving.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte;
     }

@@ -42,7 +42,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code next} block to reserve, and how many {@code tries} have failed. A block is named by its first frame.
  */
 public final class Storage {
-    /** How often a fault tries to reserve a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
+    /** How many times a fault tries to reserve a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
     public static final int TRIES = 3;
 
     private Storage() {}
@@ -111,7 +111,7 @@ public final class Storage {
             if (StorageFaults.isMutexHeld(m)) {
                 return STORAGE_LOCKED;
             }
-            // The model's migration locks a folio earlier than Linux does. While it awaits its copy, Linux has not yet.
+            // The model's migration locks a folio earlier than Linux does, so ignore the lock while it awaits its copy.
             Folio folio = m.folio(entry.page());
             boolean isLockedInLinux = folio.locked() && !folio.awaitsCopy();
             return isLockedInLinux ? FOLIO_LOCKED : null;
@@ -173,7 +173,8 @@ public final class Storage {
     /**
      * Reserving the next block fails. If the block is busy, the fault tries again (EAGAIN). After the last try it
      * undoes the reservation, and isolates the faulting folio for migration (EBUSY), unless that folio is pinned
-     * (EFAULT). A fault that has itself allocated the folio ({@link TaggedAlloc}) frees it instead (ENOMEM).
+     * (EFAULT) or cannot be isolated now (EAGAIN). A fault that has itself allocated the folio ({@link TaggedAlloc})
+     * frees it instead (ENOMEM). A signal (EINTR) or lack of memory (ENOMEM) ends the fault at once.
      */
     @Operation(kernel = "reserve_tag_storage", ends = WORK, text = "{mm} cannot reserve a block: {why}")
     public record Fail(MmId mm, Why why) implements Op {
@@ -204,8 +205,9 @@ public final class Storage {
     }
 
     /**
-     * A fault finds a page that cannot have tags, because its frame is itself tag storage. The fault isolates the folio
-     * for migration (EBUSY), unless the folio is pinned (EFAULT). Locks: {@code mmap_lock} (read); folio lock.
+     * A fault finds a page that cannot have tags, because its frame is tag storage or outside every region. The fault
+     * isolates the folio for migration (EBUSY), unless the folio is pinned (EFAULT) or cannot be isolated now (EAGAIN).
+     * Locks: {@code mmap_lock} (read); folio lock.
      */
     @Operation(kernel = "arch_do_page_fault_on_access", text = "{mm} must migrate {va} out of tag storage")
     public record Evacuate(MmId mm, Va va) implements Op {

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Sets {@code VM_LOCKED} on a range, so reclaim skips its PTEs; migration, KSM and zap do not. Swapped pages return
  * through separate faults ({@code mm_populate}), so a locked VMA may hold swap entries for a while. A PMD mapping
- * across either end is split. Locks: {@code mmap_lock} (write).
+ * that now spans two VMAs is split. Locks: {@code mmap_lock} (write).
  *
  * @param len pages, at least 1
  */

@@ -25,8 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Resizes part of a VMA in place, or moves it. A move first unmaps the destination, and the tail of the old range if
  * the new size is smaller ({@code mremap.clear}). It then moves the PTEs one by one ({@code mremap.move-pte}), and
- * removes the old VMA. A failure restores neither destination nor tail. If the range spans several VMAs, Linux fails
- * after unmapping the destination, but the model rejects the call at once. Locks: {@code mmap_lock} (write) throughout.
+ * removes the old VMA. A failure restores neither destination nor tail. If the pages to move span several VMAs, Linux
+ * fails after unmapping the destination, but the model rejects the call at once. Locks: {@code mmap_lock} (write)
+ * throughout.
  *
  * @param len the old length in pages, at least 1
  * @param size the new length in pages, at least 1

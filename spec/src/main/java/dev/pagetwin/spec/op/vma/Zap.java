@@ -22,9 +22,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One step of munmap, exit or {@code MADV_DONTNEED}: clears (zaps) the next PTE of the range, and drops its page
- * reference or swap count. The system call ends with the last PTE. A PMD mapping that crossed an end of the range was
- * split when the call began. Locks: the page table lock.
+ * One step of munmap, a shrinking mremap, exit or {@code MADV_DONTNEED}: clears (zaps) the next PTE or PMD mapping of
+ * the range, and drops its page references or swap count. The system call ends with the last PTE. A PMD mapping that
+ * crossed an end of the range was split when the call began. Locks: the page table lock.
  */
 @Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
@@ -79,7 +79,7 @@ public record Zap(MmId mm) implements Op {
                 dirtiesFolio ? m.withFolio(page, m.folio(page).withDirty(true)) : m, page);
     }
 
-    /** {@code free_swap_and_cache}: frees the slot, and its swap cache page, if no PTE uses them any more. */
+    /** {@code free_swap_and_cache}: tries to free the slot and its swap cache page, after a swap entry is gone. */
     public static Machine freeSwapAndCache(Machine m, SlotId slot) {
         Machine out = Release.swapFree(m, slot);
         Pfn cached = out.cachedAt(slot);

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  *
  * <p>The first tenth of the pages is in a PROT_MTE VMA, and so has memory tags. The process is either <i>fresh</i> or
  * <i>aged</i>. A fresh process gets its pages in address order, so neighbouring pages have consecutive PFNs and swap
- * slots. For an aged process, {@code prepare} faults the pages in and swaps them out in random order.
+ * slots. For an aged process, any faults and swap-outs in {@code prepare} happen in random order.
  */
 final class BenchmarkProcess {
     /** The mm operations that the benchmark can time. */

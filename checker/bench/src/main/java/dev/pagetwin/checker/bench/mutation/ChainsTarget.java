@@ -32,7 +32,10 @@ final class ChainsTarget implements MutationTarget {
         return true;
     }
 
-    /** The "reference" is the normal implementation. The "other designs" are variants that save tags in other ways. */
+    /**
+     * The first group tests the normal implementation (the "reference") and two variants of its tag store. The second
+     * tests the other correct variants, such as those for contpte and SPARC's ADI.
+     */
     @Override
     public List<Group> groups() {
         return List.of(

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>This class supplies two kinds of test, which both compare the implementation with the specification:
  * <ul>
- *   <li>the random runs of {@code ReferenceSearchTest}, with one group of tests for each part of that suite;
+ *   <li>the random and scripted runs of {@code ReferenceSearchTest}, with one group for each part of that suite;
  *   <li>replays of the seeded bugs, which are the known bugs that we keep in order to test pagetwin.
  * </ul>
  *
@@ -59,8 +59,8 @@ final class ImplTarget implements MutationTarget {
     /** Runs the plan on both models. Returns the failing step and the name of the machine, or null if it passes. */
     private static @Nullable String findFailure(PlannedRun plan) {
         LiveRun run = new LiveRun(plan.boot(RunObserver.NONE)).limitedTo(plan.maxSteps());
-        // The plan's script chooses the steps and takes them. The invariants are checked only when the states of the
-        // implementation and the specification differ.
+        // The plan's script chooses the steps and takes them. The state invariants are skipped while the
+        // implementation and the specification are in the same state.
         plan.script().accept(run.skippingInvariantsWhileEqual());
         return run.hasFailed()
                 ? "step " + run.ops().size() + " in " + plan.preset().name()
@@ -80,8 +80,8 @@ final class ImplTarget implements MutationTarget {
     }
 
     /**
-     * Replays the saved steps that show a bug. Returns null if the bug still has the effect that was saved with them.
-     * If the mutant has changed that effect, returns the bug's id.
+     * Replays the saved steps that show a bug. Returns null if the bug still has its recorded effect, and the steps
+     * still pass without the bug. Otherwise returns the bug's id.
      */
     private static @Nullable String findChangedEffect(SeededBug bug, Counterexample counterexample) {
         boolean hasSameEffect = Reproduction.reproducesWithHarm(counterexample, bug.design(), Designs.reference());

@@ -30,7 +30,7 @@ public final class MutantProbes {
      * The cost of a test, counting only the package that is mutated.
      *
      * @param work the number of method calls and loop iterations
-     * @param elements the total length of all arrays that were allocated
+     * @param elements the total length of the one-dimensional arrays made by {@code new} or {@code Arrays.copyOf}
      */
     record Cost(long work, long elements) {
         static final Cost UNLIMITED = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);

@@ -21,7 +21,8 @@ import org.jacoco.core.analysis.IBundleCoverage;
  *   <li>{@link #recordTests} runs every test once on the original code, and notes which mutants could affect it. For
  *       example, a mutant that turns {@code a < b} into {@code a <= b} affects only tests that get there with
  *       {@code a == b}.
- *   <li>{@link #testMutants} loads each mutant in turn, and runs the tests that it could affect, until one fails.
+ *   <li>{@link #testMutants} loads each mutant in turn, and runs a sample of the tests that it could affect, until
+ *       one fails.
  * </ol>
  *
  * <p>Both phases insert <em>probes</em> into the bytecode, which are calls of {@link MutantProbes}. Mutant probes take
@@ -102,7 +103,7 @@ final class MutationAnalysis {
     }
 
     /**
-     * The tests that a mutant could affect: the first of each group, then the second of each group, and so on. If a
+     * The tests picked for a mutant: the first of each group, then the second of each group, and so on. If a
      * group can kill the mutant at all, one of its first tests usually does, so this order finds a kill soon.
      */
     private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {

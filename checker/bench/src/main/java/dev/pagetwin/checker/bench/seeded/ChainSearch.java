@@ -112,10 +112,10 @@ final class ChainSearch {
      * Wraps jqwik's whole search: sets the random seed before it, and saves the shrunk chain after it.
      *
      * <p>pagetwin has another such hook, {@code CounterexampleHook}, which would print a failing chain and shrink it
-     * further. To prevent that, this hook sees the result first, and changes it to "aborted".
+     * further. To prevent that, this hook sees the result before that one, and changes it to "aborted".
      */
     static final class Recorder implements AroundPropertyHook {
-        /** The hook with the highest number is the innermost, and sees the result first. */
+        /** A hook with a higher number sees the result earlier. {@code CounterexampleHook} has 100. */
         @Override
         public int aroundPropertyProximity() {
             return 200;

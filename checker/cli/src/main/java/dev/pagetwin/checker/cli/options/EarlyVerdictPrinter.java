@@ -5,9 +5,9 @@ import dev.pagetwin.checker.common.result.Progress;
 import java.io.PrintWriter;
 
 /**
- * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a search
- * knows that it has failed while it is still shortening the counterexample. An early verdict goes to stderr, since
- * stdout may be JSON.
+ * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a check of
+ * a patch series prints its FAIL before it builds more kernels to find the faulty patch. An early verdict goes to
+ * stderr, since stdout may be JSON.
  */
 final class EarlyVerdictPrinter implements Progress {
     private final ProgressReporter display;

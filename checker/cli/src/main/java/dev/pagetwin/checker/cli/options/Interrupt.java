@@ -73,8 +73,8 @@ public final class Interrupt implements Stop {
                         .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
         } catch (ReflectiveOperationException e) {
-            // Carry on without handlers. A signal then loses the partial results, but it cannot corrupt a file, since
-            // files are written atomically.
+            // Carry on without handlers. A signal then loses the partial results, but it cannot corrupt a report or a
+            // counterexample, since those are written atomically.
         }
     }
 

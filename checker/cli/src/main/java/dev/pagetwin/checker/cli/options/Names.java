@@ -39,7 +39,7 @@ public final class Names {
         return bug;
     }
 
-    /** The names of the built-in designs, which are the implementations that pagetwin can test. */
+    /** The names of the built-in designs (implementations to test). */
     public static List<String> designs() {
         return Designs.ALL.stream().map(Design::name).toList();
     }

@@ -83,7 +83,7 @@ public final class Pagetwin implements Callable<Integer> {
         return !outputErrors.isEmpty();
     }
 
-    /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
+    /** The messages for files that could not be written. Printed at exit, or after each round of --watch. Mutable. */
     public List<String> outputErrors() {
         return outputErrors;
     }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
  * <ol>
  *   <li>checks that the outputs are writable, and reads the baseline;
  *   <li>runs the work with a progress display, and marks the known failures in its result;
- *   <li>writes the report files, and records this run's failures as the baseline if that file does not exist yet;
+ *   <li>writes the report files and, unless interrupted, records the baseline if that file does not exist yet;
  *   <li>prints the result, and returns the exit code.
  * </ol>
  */
@@ -81,7 +81,7 @@ public final class Reports {
      *
      * @param budget how long the work may search
      * @param threads the value of {@code --threads}, or null for the default
-     * @param out the directory for the work's files, or null if it writes none
+     * @param out the directory for the work's files, or null for the current directory
      * @throws BadInput if an output is not writable, or the baseline is unusable. Also if the work rejects its input,
      *     unless {@code --bisect} is given
      * @throws Unsupported if the work meets a limit of pagetwin, unless {@code --bisect} is given
@@ -166,8 +166,8 @@ public final class Reports {
     }
 
     /**
-     * Runs the work. If the work runs into a bug in pagetwin's own implementation (the reference), the result is a FAIL
-     * with a counterexample for that bug.
+     * Runs the work. A bug in pagetwin's own implementation (the reference), or a failure whose steps cannot be run
+     * again, ends the work early and becomes a FAIL with a counterexample.
      */
     private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
         return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A breadth-first search for the shortest way to make the user's run in the browser fail. It extends the run one move
+ * A breadth-first search for a short way to make the user's run in the browser fail. It extends the run one move
  * at a time. A move is a sequence of steps, such as a whole system call. Only moves near the page of memory that the
  * user has selected are tried. The stages are:
  * <ol>
@@ -51,7 +51,7 @@ final class FailureSearch {
         this.stop = stop;
     }
 
-    /** Returns the shortest failing run of the first stage that has one, or null if no run fails. */
+    /** Stops at the first run that leads to failures, and returns the shortest of them, or null if it finds none. */
     @Nullable
     ChosenRun findShortestFailure(ChosenRun usersRun) {
         List<ChosenRun> frontier = startingRuns(usersRun);

@@ -31,8 +31,8 @@ public interface Moves {
         String line();
 
         /**
-         * Computes the move's steps on the specification alone, from the state {@code start}. If two moves return equal
-         * steps, the search tries only the first.
+         * Computes the move's steps on the specification alone, from the state {@code start}. A move of
+         * {@link Moves#STEPS} returns only its first step. Of moves that return equal steps, the search tries only one.
          *
          * @throws BadInput if the move is not possible
          */

@@ -41,8 +41,8 @@ final class NearbySteps {
     }
 
     /**
-     * The possible steps near the page. If an operation, such as mremap, has no possible step, the list holds its step
-     * that comes closest to being possible. The browser then shows why that step is refused.
+     * The possible steps near the page. If an operation, such as mremap, has no possible step, the list holds the
+     * rejected step that best explains why, so that the browser can show the reason.
      */
     List<Op> list() {
         List<Op> steps = new ArrayList<>();
@@ -60,7 +60,7 @@ final class NearbySteps {
 
     /**
      * The values to try for an argument, the most usual first. These are the {@link #preferredValues} that are legal on
-     * this machine, and null if the argument is optional.
+     * this machine, and null if the argument is optional. An argument without preferred values gets all legal values.
      */
     private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         List<@Nullable Object> legalValues = arg.domain(machine.bounds());

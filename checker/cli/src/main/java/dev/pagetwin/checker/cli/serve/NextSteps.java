@@ -33,8 +33,8 @@ final class NextSteps {
      * @param line what the user would type
      * @param function the kernel function that a step models; empty for a move, and for an access by hardware
      * @param effect a few words on what it does
-     * @param usual whether this is the first offer with its name, and so has the most usual arguments. The web page
-     *     hides the other offers until the user types
+     * @param usual whether this is its group's first offer with this name, and so has the most usual arguments. The
+     *     web page hides the other offers until the user types
      */
     record Offer(String name, String line, String function, String effect, boolean usual) {}
 

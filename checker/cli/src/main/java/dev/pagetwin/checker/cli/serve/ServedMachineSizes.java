@@ -75,7 +75,7 @@ final class ServedMachineSizes {
         int processes = bounds.mms() < DEFAULT_MACHINE.mms() ? bounds.mms() + 1 : bounds.mms();
         int addresses = Math.min(Va.MAX, bounds.vas() + extraAddresses);
         // A large machine has enough frames already. A small machine gets one more folio's frames, and is then doubled:
-        // system calls allocate from only one NUMA node, and that node has half of the frames.
+        // the system calls of "pagetwin linux show" allocate from one NUMA node, which has half of the frames.
         int frames = ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages);
         // The slots are divided evenly among the swap devices. If there are several devices, add no slots, since an
         // existing slot could end up on another device.

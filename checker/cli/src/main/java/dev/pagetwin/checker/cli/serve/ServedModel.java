@@ -74,7 +74,7 @@ public record ServedModel(
         return maxSteps(bounds);
     }
 
-    /** The length of the longest run whose states fit on the web page. */
+    /** The most steps that a run in the browser may have, on a machine of this size. */
     public static int maxSteps(Bounds bounds) {
         return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.stateEntries(bounds));
     }

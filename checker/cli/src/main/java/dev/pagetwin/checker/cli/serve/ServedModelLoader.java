@@ -89,8 +89,8 @@ public final class ServedModelLoader {
     /** Opens a counterexample on the design that the user has selected. */
     private static ServedModel openOnSelectedDesign(CexFiles.Input input, Design selected, Compare compare) {
         Counterexample cex = input.parseSteps().counterexample();
-        // If the user has selected the design that the file names, its parameters must match the file's too. With other
-        // parameters the counterexample might pass although the bug is still there.
+        // If the file names a user's class, and that class is selected, its parameters must match the file's. With
+        // other parameters the counterexample might pass although the bug is still there.
         DesignField.requireSameParameters(cex, selected);
         // Switch to the closest swap configuration (profile) that the selected design supports.
         Bounds bounds =
@@ -118,10 +118,10 @@ public final class ServedModelLoader {
 
     /**
      * Returns a copy on a larger machine ({@link ServedMachineSizes#enlarge}). The user needs room for further steps
-     * such as a fork, because a counterexample comes with the smallest machine on which it fails.
+     * such as a fork, because a counterexample's machine is usually just large enough for its steps.
      *
-     * <p>Returns the model unchanged if the larger machine does not suit the design, or if the steps would run
-     * differently on it.
+     * <p>Returns the model unchanged if the larger machine does not suit the design, if its lower limit on steps would
+     * leave no room for another step, or if the steps would run differently on it.
      */
     private static ServedModel enlargedIfPossible(ServedModel model) {
         ServedModel larger = model.withBounds(ServedMachineSizes.enlarge(model.bounds()));

@@ -148,8 +148,8 @@ final class StepEndpoints {
     }
 
     /**
-     * Searches for a few further steps after which the design differs from the specification. The response is a stream
-     * of lines, each of which begins with {@code progress}, {@code found}, {@code result} or {@code error}.
+     * Searches for a few further steps that make the run fail. The response is a stream of lines, each of which begins
+     * with {@code progress}, {@code found}, {@code result} or {@code error}.
      *
      * <p>The browser cancels the search by closing the connection. The next write then fails, so
      * {@link PrintWriter#checkError} returns true, which stops the search.

@@ -70,8 +70,8 @@ final class StepMoves implements Moves {
         /**
          * The next step that completes work in progress, or null if no work is left.
          *
-         * <p>If a swap-in is about to set its PTE, this method first lets it free its swap slot, as Linux does. The
-         * search can then try a race between those two steps.
+         * <p>If a swap-in is about to set its PTE, this method first lets it free its swap slot if possible, as
+         * Linux sometimes does. The search can then try a race between those two steps.
          */
         private static @Nullable Op finishingStep(KernelGoals goals, Machine machine) {
             Op next = goals.finishAllWork().next(machine);

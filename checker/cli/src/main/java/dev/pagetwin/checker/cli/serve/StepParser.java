@@ -60,7 +60,7 @@ record StepParser(Machine machine, int stepNumber) {
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
                     + (advice == null ? "" : "; " + advice));
         }
-        // A Raced is a step during which another CPU accesses a PTE. That access has a precondition of its own.
+        // In a Raced step, another CPU accesses a PTE or holds a lock. The access has a precondition of its own.
         if (op instanceof Raced raced && !raced.race().isPossible(machine)) {
             throw error("this race cannot happen; it needs a PTE of a running process");
         }

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@code steps}: the run so far, with semicolons between the steps;
  *   <li>{@code page}: the selected page of memory, as a process and a virtual address;
  *   <li>{@code line}: what the user has typed or clicked to extend the run, such as a step or a system call;
- *   <li>{@code progress}, without a value: also check for deadlocks, which is slower.
+ *   <li>{@code progress}, without a value: use {@link Compare#PROGRESS}, which checks for deadlocks and leaks.
  * </ul>
  */
 final class StepQuery {
@@ -65,7 +65,7 @@ final class StepQuery {
         return text;
     }
 
-    /** Starts a run that has no steps yet. The run also checks for deadlocks if the query has {@code progress}. */
+    /** Starts a run that has no steps yet. The key {@code progress} overrides the model's comparison mode. */
     ChosenRun boot(ServedModel servedModel) {
         return new ChosenRun(servedModel, values.containsKey("progress") ? Compare.PROGRESS : servedModel.compare());
     }
@@ -102,7 +102,7 @@ final class StepQuery {
     String urlOf(ChosenRun run) {
         String steps = run.ops().stream().map(op -> encode(OpText.of(op))).collect(Collectors.joining(";"));
         String pageParameter = selectedPageName().isEmpty() ? "" : "&page=" + encode(selectedPageName());
-        // Only the key "progress" can give a run another comparison mode than the command line has set.
+        // Only the key "progress" can give a run another comparison mode than the served model has.
         String progressParameter = run.compare() == run.servedModel().compare() ? "" : "&progress";
         return "./?steps=" + steps + pageParameter + progressParameter;
     }

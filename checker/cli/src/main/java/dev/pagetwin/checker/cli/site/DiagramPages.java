@@ -92,7 +92,7 @@ final class DiagramPages {
         return new ArrowView(arrow, recorded.releasesThatTook(arrow, Sighting.ANY), linuxCallsOf(arrow), operations);
     }
 
-    /** For each kernel that was seen to take an arrow, the shortest sequence of system calls that made it do so. */
+    /** For each kernel that was seen to take an arrow, the shortest recorded system calls that made it do so. */
     private List<LinuxCalls> linuxCallsOf(Arrow arrow) {
         List<LinuxCalls> evidence = new ArrayList<>();
         for (SeenOnLinux linux : recorded.kernels()) {

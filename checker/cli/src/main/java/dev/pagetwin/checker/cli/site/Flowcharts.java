@@ -48,7 +48,7 @@ final class Flowcharts {
     }
 
     /**
-     * Orders the arrows so that none cross in Mermaid's layout. An arrow points forward if it leads to a later state in
+     * Orders the arrows to avoid crossings in Mermaid's layout. An arrow points forward if it leads to a later state in
      * the enum {@link DiagramState}. The forward arrows come first, by their start, and the longest first among those
      * with the same start. The other arrows follow, in descending order of start and end.
      */

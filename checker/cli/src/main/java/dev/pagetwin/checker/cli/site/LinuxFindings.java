@@ -13,7 +13,7 @@ public interface LinuxFindings {
      * A rule that kernels are checked for.
      *
      * @param bug the name of a seeded kernel bug that breaks it
-     * @param modelBug a seeded bug of the model that breaks it; empty if the model cannot have one
+     * @param modelBug a seeded bug of the model that breaks it; empty if there is none
      * @param model how the model is checked for it, or why it is not
      */
     record Rule(String name, String sentence, String bug, String modelBug, String model) {}
@@ -32,9 +32,9 @@ public interface LinuxFindings {
                 .toList();
     }
 
-    /** The arrows that each of some kernels was seen to take. */
+    /** For each tested kernel, the arrows of the state diagrams that it was seen to take. */
     List<SeenOnLinux> recordings();
 
-    /** The rules for page tables. */
+    /** The rules for page tables and TLBs. */
     List<Rule> rules();
 }

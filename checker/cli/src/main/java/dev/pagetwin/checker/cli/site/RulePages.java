@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Generates the web pages of the {@link SpecSite} that quote the specification's code. Each operation of the
- * specification gets a page with its code, which the site calls its <em>rule</em>. Calls in that code are links, so the
- * source files that they lead to get pages too.
+ * Generates the web pages of the {@link SpecSite} that quote the specification's code. Each operation in
+ * {@link Ops#KINDS} gets a page with its code, which the site calls its <em>rule</em>. Calls of the specification's
+ * static methods are links, so the source files that they lead to get pages too.
  *
  * <p>Each {@code add} method adds pages to the site. Some also return a view: a record that the HTML templates read.
  */
@@ -33,7 +33,7 @@ final class RulePages {
     /**
      * The code of one operation.
      *
-     * @param function the Linux function that the operation models
+     * @param function the Linux function that the operation models; empty for an access by hardware
      * @param file the name of the operation's source file, without {@code .java}
      * @param spans the code, cut into pieces for syntax highlighting and links
      */

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
 
-/** Keeps the manual's diagram current. It stands between the comments {@code generated: overview} and {@code end}. */
+/** Updates the manual's diagram, which stands between the comments {@code generated: overview} and {@code end}. */
 public final class SpecMarkdown {
     /** The page with the diagram, relative to the checkout. */
     public static final String PAGE = "checker/docs/tags-swap-and-contpte.md";

@@ -16,13 +16,13 @@ import java.util.stream.Stream;
 
 /**
  * Generates the static web site of {@code pagetwin spec}. The site documents the specification, an executable model of
- * Linux's memory management. The index shows state diagrams, such as the diagram of a PTE's states, and links to these
- * directories:
+ * Linux's memory management. The index shows state diagrams, such as the diagram of a PTE's states, and the other pages
+ * are in these directories:
  * <ul>
  *   <li>{@code arrows}: a page for each arrow of a diagram, which is a change of state ({@link DiagramPages});
  *   <li>{@code traces}: for each arrow, the shortest runs that make that change ({@link DiagramPages});
  *   <li>{@code rules}: a page with the code of each operation of the specification ({@link RulePages});
- *   <li>{@code source}: the specification's source files ({@link RulePages});
+ *   <li>{@code source}: the source files of the cores and operations, and those they link to ({@link RulePages});
  *   <li>{@code counterexamples}: runs that violate the properties that pagetwin checks ({@link CheckedProperties}).
  * </ul>
  */
@@ -73,7 +73,7 @@ public final class SpecSite {
                 Stream.of(Diagram.values()).map(diagramPages::addDiagram).toList());
         indexData.put("seen", diagramPages.seenOnLinuxTable());
         indexData.put("kernels", recorded.kernels());
-        // The shortest runs were found by a search that stopped after this many states on each size of the model.
+        // The shortest runs were found by a search that expanded at most this many states of each preset.
         indexData.put("searched", Phrases.count(ArrowTraces.STATES_PER_PRESET, "state"));
     }
 
@@ -93,7 +93,7 @@ public final class SpecSite {
         diagramPages.addTrace("traces/example.html", "One page through swap", SwapExample.run(), Diagram.SAVED_TAGS);
     }
 
-    /** Adds the tables of the model's sizes that have been searched exhaustively. A preset is a named size. */
+    /** Adds the tables of the presets that have been searched exhaustively. A preset is a size and a feature set. */
     private void addSearchedSizes() {
         CheckedSizes sizes = new CheckedSizes();
         indexData.put("sizes", sizes.bySubject());

@@ -13,7 +13,7 @@ public interface Cluster extends AutoCloseable {
     /** A description for reports. */
     String words();
 
-    /** The number of shards that work is divided into. */
+    /** The most shards that work is divided into. */
     int shards();
 
     /**

@@ -99,7 +99,7 @@ public final class AtomicFile {
         try {
             Files.deleteIfExists(temporary);
         } catch (IOException e) {
-            // The next writer removes it.
+            // A later writer removes it, once the process that created it has ended.
         }
     }
 

@@ -10,7 +10,7 @@ public final class Resource {
     private Resource() {}
 
     /**
-     * Reads a UTF-8 resource from the package of the given class.
+     * Reads a UTF-8 resource. The name is relative to the package of the given class, unless it begins with a slash.
      *
      * @throws IllegalStateException if the resource is not packaged
      * @throws UncheckedIOException if the resource cannot be read

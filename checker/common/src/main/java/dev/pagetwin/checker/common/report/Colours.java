@@ -24,7 +24,7 @@ public enum Colours {
         return wrapped("1;31", text);
     }
 
-    /** Yellow, for an inconclusive result. */
+    /** Yellow, for an inconclusive or skipped test. */
     public String inconclusive(String text) {
         return wrapped("33", text);
     }

@@ -9,7 +9,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Writes records as JSON. Keys are in component order, and timing-dependent values go in a final {@code timing} object.
+ * Writes records as JSON, with the keys in component order. By convention, a report puts its measured times in a last
+ * component, named {@code timing}.
  */
 public final class Json {
     private static final Gson GSON = new GsonBuilder()

@@ -8,8 +8,8 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
 /**
- * Writes test results as JUnit XML. A known failure, which the user has accepted, is reported as a skipped test. The
- * verdict INCONCLUSIVE is reported as an error.
+ * Writes test results as JUnit XML. A known (expected) failure is reported as a skipped test. The verdict
+ * INCONCLUSIVE is reported as an error.
  */
 public final class JunitXml {
     private final XMLStreamWriter out;
@@ -60,7 +60,7 @@ public final class JunitXml {
         out.writeAttribute(name, replaceIllegalCharacters(value));
     }
 
-    /** Replaces each character that XML forbids with a question mark. */
+    /** Replaces each carriage return, and each character that XML forbids, with a question mark. */
     static String replaceIllegalCharacters(String text) {
         StringBuilder legal = new StringBuilder();
         text.codePoints().forEach(c -> {

@@ -30,7 +30,7 @@ public final class Ktap {
         return text.toString();
     }
 
-    /** Removes comment markers and line breaks. */
+    /** Replaces comment markers and line breaks with spaces. */
     private static String plain(String text) {
         return text.replace('#', ' ').replaceAll("\\R", " ");
     }

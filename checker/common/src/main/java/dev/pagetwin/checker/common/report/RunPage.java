@@ -35,7 +35,7 @@ public record RunPage(
      * A link to the HTML report of a counterexample.
      *
      * @param page the report's file name
-     * @param breaks the properties that the counterexample breaks
+     * @param breaks the properties that the counterexample breaks; if there are none, the kind of failure
      */
     public record CexLink(String page, String id, String title, int steps, String breaks) {}
 

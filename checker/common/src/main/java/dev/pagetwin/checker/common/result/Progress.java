@@ -31,7 +31,7 @@ public interface Progress {
     default void line(String text) {}
 
     /**
-     * Receives the verdict early, when the remaining work only adds detail to it, as finding the patch to blame does.
+     * Receives the verdict early, when the remaining work, such as finding the patch to blame, cannot change it.
      * An interrupt after this call does not change the verdict.
      */
     default void decided(String verdict) {}

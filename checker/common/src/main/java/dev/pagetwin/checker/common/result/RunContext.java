@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param progress receives updates on how much of the work is done
  * @param stop is set when the user presses Ctrl-C. The run should then return the results that it has so far
  * @param baseline the known failures. A search should neither shrink such a failure nor stop because of it
- * @param errors receives the messages of I/O errors that do not end the run. They are printed last, and make the exit
- *     code 2 (125 with {@code --bisect})
+ * @param errors receives the messages of errors that do not end the run, such as an unwritable or malformed file. They
+ *     are printed last, and make the exit code 2 (125 with {@code --bisect})
  */
 public record RunContext(
         Budget budget,

@@ -12,7 +12,7 @@ public interface Target {
     /** Searches for violations of the specification within the budget, and writes a counterexample for each. */
     RunResult check(RunContext context);
 
-    /** Runs counterexample files as regression tests, with one test result per file. */
+    /** Runs counterexample files as regression tests. */
     RunResult replay(List<Path> files, RunContext context);
 
     /** Writes a shorter counterexample of the same name to the output directory. Fails if it does not reproduce. */

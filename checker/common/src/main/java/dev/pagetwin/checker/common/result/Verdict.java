@@ -7,11 +7,11 @@ import java.util.stream.Stream;
 public enum Verdict {
     /** The target behaved as specified. */
     PASS,
-    /** The target violated the specification. */
+    /** The target violated the specification, or an expected failure did not reproduce. */
     FAIL,
     /** The test does not apply to the target. Always comes with a reason. */
     SKIP,
-    /** Nothing failed, but a limit or an interrupt left part of the test undone. */
+    /** Nothing failed, but part of the test is undone, for example because of a limit or an interrupt. */
     INCONCLUSIVE,
     /** A seeded bug failed as expected. Counts as a pass. */
     REPRODUCED;

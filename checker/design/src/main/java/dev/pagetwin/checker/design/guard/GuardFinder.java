@@ -8,8 +8,8 @@ import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.Handle;
 
 /**
- * Finds the guard of a method. Supertypes are read from class files, since a class cannot be loaded while it is
- * rewritten.
+ * Finds the guard of a method. Outside the {@code java} packages, supertypes are read from class files, since a class
+ * cannot be loaded while it is rewritten.
  */
 record GuardFinder(ClassLoader loader) {
     /** The index of the method's guard in {@link CallGuards#ALL}, if it has one. */

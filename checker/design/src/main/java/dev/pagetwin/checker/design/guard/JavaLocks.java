@@ -17,8 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>pagetwin rewrites the design's bytecode so that it reports its locking to the static methods of this class. These
  * methods find the current {@code JavaLocks} in a thread-local variable, which {@link #runGuarded} sets for the length
- * of one step of a test. Outside a step, the static methods do nothing. So the rules do not apply while the kernel
- * boots, or while the checker inspects the design.
+ * of one step of a test. At other times, the static methods do nothing. So the rules do not apply while the kernel
+ * boots, or in a bulk call. Of the trials that run when a design is loaded, only those with a failing trylock are
+ * tracked.
  *
  * <p>There are two kinds of lock: explicit locks from {@code java.util.concurrent}, and the monitors of
  * {@code synchronized}. The design reports when it enters a monitor, but not when it exits. Instead, this class asks
@@ -112,7 +113,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    // ---- called by the design's rewritten bytecode. A "place" is the file and line of the design's code.
+    // ---- called by LockGuards and by the design's rewritten bytecode. A "place" is a file and line of the design.
 
     /**
      * Called before the design tries to take an explicit lock. Returns true if the trylock must fail, because the test

@@ -12,8 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * released, so that the order of locking can be checked.
  *
  * <p>A design runs in one thread, so nobody could release a lock that it waits for. A call that would block therefore
- * goes to {@link WaitGuards#hangOrTimeOut}, which reports a hang, or lets a call with a timeout time out at once. A
- * test can also pretend that another CPU holds a lock, and a trylock then fails.
+ * goes to {@link WaitGuards#hangOrTimeOut}, which reports a hang, or lets a call with a timeout time out at once. The
+ * exception is a static {@link ReentrantLock} that a parallel run holds: see {@link StaticLockWait}. A test can also
+ * pretend that another CPU holds a lock, and a trylock then fails.
  */
 final class LockGuards {
     /** Each string is a regular expression for the names of the guarded methods. */

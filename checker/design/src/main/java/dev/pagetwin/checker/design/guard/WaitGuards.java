@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * made as usual. For a call that would block, no real time passes:
  *
  * <ul>
- *   <li>Without a timeout, the call is reported as a hang.
+ *   <li>Without a timeout, the call is reported as a hang. A deadline, as in {@code awaitUntil}, is not a timeout.
  *   <li>With a timeout, it times out at once. A sleep likewise returns at once. But a wait or sleep of more than
  *       {@link #HUNG_SECONDS} is reported as a hang too.
  * </ul>

@@ -31,8 +31,8 @@ public final class HookWiring {
     /**
      * Returns the table of factories for a kernel that runs this design.
      *
-     * @param services is called while the kernel boots, with each {@code Env} object that the design is given. An
-     *     {@code Env} is the interface through which the design calls the kernel
+     * @param services is called while the kernel boots, with the design's {@link PageTableEnv} and
+     *     {@link TagStorageEnv}, if it gets them. The design calls the kernel through these interfaces
      */
     public static Paths paths(DesignHooks design, Consumer<Object> services) {
         return paths(design, design.getClass(), services);

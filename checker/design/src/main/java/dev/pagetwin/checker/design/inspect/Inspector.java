@@ -92,9 +92,9 @@ public final class Inspector {
     }
 
     /**
-     * The fields that pagetwin must copy when an exhaustive search saves a state. If the design has no {@code save}
-     * method, these are all its fields. A {@code save} method is trusted to cover the fields of its own class and of
-     * the superclasses, so only the fields of subclasses remain.
+     * The fields that pagetwin must copy when an exhaustive search saves a state. If the design's {@code canSave} is
+     * false, these are all its fields. Otherwise its {@code save} is trusted to cover the fields of its own class and
+     * of the superclasses, so only the fields of subclasses remain.
      */
     private static List<Field> findFieldsToCopy(DesignHooks design) {
         try {

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  *
  * @param limits how many objects may remain at a place. Only a place that grows with the pages in swap has a limit
  * @param fieldsWithLimits the fields of the places that have a limit, sorted by name
- * @param fieldsThatCanHideLeaks the fields that keep objects for reuse, as a pool does. A kept object looks like a
- *     leaked one, so the design must check these fields itself, in its method {@code leakedTags}
+ * @param fieldsThatCanHideLeaks the fields in which counting objects cannot reveal every leak, such as pools and the
+ *     design's own allocators. The design must check these fields itself, in its method {@code leakedTags}
  * @param fieldsLeakingInTrials the fields that have already leaked in a trial
  * @param containerFields all fields of the design whose type can hold objects
  * @param placesUsedInTrials the places that have held an object in some trial

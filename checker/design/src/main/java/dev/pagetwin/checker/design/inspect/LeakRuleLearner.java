@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  *   <li>Run a {@link LeakTrial} for each {@link WorkloadVariant}, a combination of settings such as the pattern of the
  *       tags. A trial swaps many pages out and frees them again. Meanwhile it counts the design's objects by {@link
  *       Place}, such as "the values of the map in the field {@code saved}".
- *   <li>For each place that grows with the pages in swap, set a limit on the objects that may remain there.
+ *   <li>For each place that grows with the pages in swap, and is no pool, limit the objects that may remain there.
  *   <li>Note the fields in which counting objects cannot reveal every leak, such as pools and the design's own
  *       allocators.
  * </ol>
@@ -176,7 +176,8 @@ final class LeakRuleLearner {
      *   <li>{@code FREED}: it gives them up. It gets a limit, unless it frees them late ({@code defersFrees}).
      * </ul>
      *
-     * <p>A place that does not grow with the pages in swap needs no limit.
+     * <p>If the trials disagree, the first of these that applies wins. A place that does not grow with the pages in
+     * swap needs no limit.
      */
     private void learnPlace(Place place, TrialsByUsage trials) {
         boolean isEverLeaked = trials.has(PlaceUsage.LEAKED);

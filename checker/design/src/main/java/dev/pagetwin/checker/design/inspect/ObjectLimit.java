@@ -3,8 +3,8 @@ package dev.pagetwin.checker.design.inspect;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
 
 /**
- * The number of objects that may remain at one {@link Place} of a design while swap is empty. {@link LeakRule} reports
- * any further objects as leaked.
+ * The number of objects that may remain at one {@link Place} of a design while swap is empty. {@link LeakRule} allows
+ * that many for each pair of a process and a swap device, and reports a leak if there are more.
  *
  * @param keepsObjectsOfResidentPages whether the design keeps a page's object after the page is swapped in again. The
  *     limit then applies only while no page is in memory

@@ -24,7 +24,8 @@ import java.util.stream.IntStream;
  *
  * <ul>
  *   <li>The place is the memory that is handed out, like the slab. Its contents depend on the tags. They also depend on
- *       the order of the swap-outs, since each page gets the next free cell.
+ *       the order of the swap-outs, since each page gets the next free cell. If the design has ever run out of room,
+ *       depending on the tags is enough.
  *   <li>The place records what is handed out, like the bitmap. Its contents depend on the number of pages, but neither
  *       on their tags nor on their keys.
  * </ul>

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * copy in a reloaded class.
  *
  * <p>Each reference in the graph contributes a hash of its target and of its <em>path</em>, the chain of references
- * that leads to it from the start. The contributions are added up. So the order in which a hash table lists its entries
- * has no effect.
+ * that leads to it from the start. The contributions are added up. So the order in which a {@code Map} or {@code Set}
+ * lists its entries has no effect, except for a {@link LinkedHashMap} or {@link LinkedHashSet}.
  */
 final class PortableHash {
     private static final int HASH_MULTIPLIER = 1_000_003;

@@ -33,7 +33,7 @@ final class StaticStateCheck {
         this.loadedClasses = loadedClasses;
     }
 
-    /** @throws Unsupported if a static field has changed since its class was first seen */
+    /** @throws Unsupported if a static field has changed since its class was first seen, or holds a refused lock */
     synchronized void requireUnchanged() {
         for (Class<?> type : loadedClasses) {
             boolean isNewClass = watchedClasses.add(type);

@@ -138,8 +138,8 @@ final class WorkloadKernel {
     }
 
     /**
-     * Gives a mapped page the variant's pattern of tags. First the whole page gets one random tag. Then half of the
-     * page, or every granule, is overwritten if the pattern asks for it.
+     * Gives a mapped page the variant's pattern of tags. Unless the pattern is {@code ZERO}, the whole page first gets
+     * one random tag. Then half of the page, or every granule, is overwritten if the pattern asks for it.
      */
     private void storeTags(int va) {
         if (variant.tags() != TagPattern.ZERO) {

@@ -14,8 +14,8 @@ import java.util.Set;
  * @param tags the pattern of the tags of each page
  * @param granules the number of tags of a page
  * @param failingTrylock which of the design's trylock calls fails during a page's release, as if another CPU held the
- *     lock: 1 for the first call, 2 for the second and so on, or {@link #NO_FAILING_TRYLOCK}. This affects only the
- *     pages at even addresses
+ *     lock: 1 for the first call that could fail, 2 for the second and so on, or {@link #NO_FAILING_TRYLOCK}. This
+ *     affects only the pages at even addresses
  * @param stride the distance between the slots of two consecutive pages, and between their addresses
  */
 record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int granules, int failingTrylock, int stride) {

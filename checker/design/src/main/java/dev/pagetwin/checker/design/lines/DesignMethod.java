@@ -145,7 +145,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return lines;
     }
 
-    /** The methods that this method calls, or turns into lambdas. */
+    /** The methods that this method calls or turns into lambdas, and the initialisers of static fields it reads. */
     List<Callee> allCallees() {
         return calleesOf(instructions());
     }

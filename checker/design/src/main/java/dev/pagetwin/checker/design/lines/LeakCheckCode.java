@@ -20,7 +20,7 @@ import org.objectweb.asm.tree.VarInsnNode;
  *
  * @param canReport whether {@code leakedTags} uses its parameter {@code report}; false if the design lacks the method
  * @param fieldsRead the names of the instance fields that {@code leakedTags} reads, either directly or through other
- *     methods of the user; empty if the design lacks the method
+ *     methods of the user or of the design's superclasses; empty if the design lacks the method
  */
 public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
     private static final String SIGNATURE = "leakedTags(Ljava/util/function/Consumer;)V";
@@ -32,7 +32,7 @@ public record LeakCheckCode(boolean canReport, Set<String> fieldsRead) {
      * Analyses the {@code leakedTags} method of a design.
      *
      * @param className the full name of the design's class
-     * @param classpath finds the class file for a full class name; gives null if the class is not the user's
+     * @param classpath finds the class file for a full class name; gives null for a class that is not to be read
      */
     public static LeakCheckCode analyse(String className, Function<String, @Nullable URL> classpath) {
         String design = className.replace('.', '/');

@@ -31,7 +31,7 @@ import org.objectweb.asm.Type;
  * probe is set whenever execution passes a certain point. The measurement has four stages:
  *
  * <ol>
- *   <li>{@link #instrumentReachableClasses} inserts the probes into all class files that the design can reach.
+ *   <li>{@link #instrumentReachableClasses} inserts the probes into the user's classes that the design can reach.
  *   <li>The design's class loader gets those class files from {@link #withProbes}.
  *   <li>At run time, each class fetches its array from {@link #probesOf}.
  *   <li>{@link #notes} turns the arrays into messages that name the lines that never ran.

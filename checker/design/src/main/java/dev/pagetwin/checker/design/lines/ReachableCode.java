@@ -19,7 +19,7 @@ import org.objectweb.asm.tree.ClassNode;
 
 /**
  * Finds the methods that a design (the user's implementation under test) can reach. It reads the class files without
- * loading the classes. Only the user's own classes are read, and no libraries.
+ * loading the classes. It reads only the classes whose files the caller supplies, here called <em>the user's</em>.
  *
  * <p>The search starts at the design's public constructors and instance methods, and follows every call. If reachable
  * code creates an object, all instance methods of the object's class count as reachable too, since the JDK or pagetwin

@@ -23,11 +23,11 @@ import org.objectweb.asm.Type;
  *   <li>the hooks {@code canSave}, {@code save} and {@code load}, with which an exhaustive search copies the design's
  *       state;
  *   <li>static initialisers, and the hooks {@code savesAtUnmap} and {@code scrubs}, which return fixed settings. This
- *       code may run only once, before the test begins;
+ *       code might run only before the test begins;
  *   <li>the design's public constructors if it has several, since a test uses only one of them;
  *   <li>methods of a superclass that the design overrides, unless it calls them with {@code super};
  *   <li>the code that builds the message of a failed assertion;
- *   <li>any method that only exempt code calls.
+ *   <li>any method that only exempt code calls, except the lambdas of exempt constructors and static initialisers.
  * </ul>
  */
 final class TestableMethods {

@@ -71,7 +71,7 @@ final class CallFormatter {
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            // If the call has found no tags, its buffer still holds the tags of some other page. Omit the buffer then.
+            // If the call has found no tags, its buffer may still hold another page's tags. Omit the buffer then.
             boolean isStaleBuffer = name.equals(TAGS_OUT) && !Boolean.TRUE.equals(completion.result());
             if (!isStaleBuffer) {
                 text.add(name + "="
@@ -94,8 +94,8 @@ final class CallFormatter {
     }
 
     /**
-     * Lists the objects that a call is about: the frames, slots, addresses and processes in its arguments and result.
-     * Each object is given by its symbol, such as {@code p1}.
+     * Lists the objects that a call is about: the frames, slots, addresses and offsets in its arguments and result,
+     * and the process if that is the first argument. Each object is given by its symbol, such as {@code p1}.
      */
     TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
         Method method = call.method();

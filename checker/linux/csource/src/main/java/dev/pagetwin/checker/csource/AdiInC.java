@@ -104,7 +104,7 @@ final class AdiInC extends Adi {
 
     /**
      * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. These are the tags that the
-     * page can expect at swap-in. Returns false if none are saved.
+     * page can expect at swap-in. Returns false if no descriptor in use covers the page.
      *
      * @param mm a process that has a swap entry for the slot, or a negative number if there is none
      * @param slot the page's swap slot. It is ignored, because ADI saves tags by process and address

@@ -205,7 +205,7 @@ final class AdiSandbox {
         return address;
     }
 
-    /** Checks that no lock is held, hands the written tags to the model, and takes a snapshot of the C state. */
+    /** Checks that no lock is held, commits the written tags, and takes a snapshot unless this is an inspection. */
     private long endHook() {
         locks.requireNoneHeld();
         blockTags.commitPendingStores();

@@ -84,7 +84,7 @@ final class BuildProblems {
      *
      * @param file the user's file. A call of an undeclared function counts only in this file. Headers from the kernel
      *     tree have many such calls, but in functions that are never used
-     * @param defined the functions that the linker will find
+     * @param defined the names that the stub header mentions, or that the user's or pagetwin's files define
      */
     void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
         for (String line : diagnostics) {

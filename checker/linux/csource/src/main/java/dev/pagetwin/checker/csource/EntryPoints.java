@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * Lists the <em>entry points</em> of the kernel C files that the user wants to test, and checks their parameter types.
- * An entry point is a function of those files that pagetwin calls. Page table code is not covered.
+ * An entry point is a function of those files that pagetwin calls. Those of page table code are not listed.
  *
  * <p>Java calls each entry point through a small C <em>wrapper</em> that belongs to pagetwin. The wrapper's arguments
  * must fit the entry point, but the linker cannot check that: in WebAssembly, a page, a folio, a swap entry and a count

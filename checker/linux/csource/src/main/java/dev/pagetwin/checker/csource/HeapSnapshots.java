@@ -13,8 +13,9 @@ import run.endive.runtime.Memory;
  *
  * <ol>
  *   <li>It records each 32-bit word of the global variables that has changed since boot.
- *   <li>A word that points into an allocation counts as a pointer. That allocation is queued and gets the next free
- *       address of a compacted heap. The word is recorded with the new address.
+ *   <li>A word that points into an allocation counts as a pointer (but see {@link Heap.PointerTargets}). That
+ *       allocation is queued and gets the next free address of a compacted heap. The word is recorded with the new
+ *       address.
  *   <li>It records the queued allocations in the same way, which may queue more.
  *   <li>An allocation that was never reached is a leak.
  * </ol>

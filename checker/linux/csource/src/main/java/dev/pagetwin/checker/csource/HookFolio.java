@@ -96,7 +96,7 @@ final class HookFolio {
         return runningHook == Hook.SAVE;
     }
 
-    /** True from the start of a hook on a scratch page until {@link #endUseOfScratchPage} or the next hook. */
+    /** Whether the latest save or restore was on a scratch page. {@link #endUseOfScratchPage} resets this. */
     boolean isUsingScratchPage() {
         return isScratchPfn(folioHead);
     }

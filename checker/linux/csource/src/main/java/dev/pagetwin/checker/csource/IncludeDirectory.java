@@ -19,8 +19,8 @@ import java.util.Set;
  * <ul>
  *   <li>pagetwin's own files, in the subdirectory {@code pt}. They include the <em>stub header</em> {@code kernel.h},
  *       which imitates the kernel's API.
- *   <li>A few real headers, which are copied from the kernel tree.
- *   <li>For every other header that the C code includes, a one-line file that includes the stub header.
+ *   <li>A few real headers, which are copied from the kernel tree or from the user's files.
+ *   <li>For each header that the C code includes but clang cannot find, a one-line file that includes the stub header.
  * </ul>
  */
 record IncludeDirectory(Path root) {
@@ -52,7 +52,7 @@ record IncludeDirectory(Path root) {
     }
 
     /**
-     * Writes a header from the kernel tree, under the name by which C code includes it. For example,
+     * Writes a copy of a real header, under the name by which C code includes it. For example,
      * {@code arch/arm64/include/asm/pgtable.h} becomes {@code asm/pgtable.h}. A path without {@code include/} keeps
      * only its file name.
      */

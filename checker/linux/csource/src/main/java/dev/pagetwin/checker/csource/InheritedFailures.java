@@ -30,6 +30,8 @@ import java.util.concurrent.ConcurrentSkipListSet;
  *   <li>Otherwise the failure is the patch's fault.
  * </ul>
  *
+ * <p>A leak in the base is ignored unless it can explain the failure (see {@link #canLeakExplain}).
+ *
  * <p>A failure is usually named after the property (the invariant) that it breaks. Two different bugs can break the
  * same property, so the base is run again for every failure, even if the name is already known.
  */
@@ -153,7 +155,7 @@ public final class InheritedFailures {
         return baseFailure != null && nameOf(baseFailure).equals(nameOf(patchFailure));
     }
 
-    /** The failures that were inherited, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
+    /** The failures that the base was seen to have, such as {@code breaks NoLeakedTagStorage}, sorted by name. */
     public List<String> namesOfBaseFailures() {
         return List.copyOf(seenInBase);
     }

@@ -88,7 +88,7 @@ final class PageFlagsForC {
         }
         boolean bypassedSwapCache = !hasFlagInModel(pfn, PageFlag.SWAPCACHE);
         if (bypassedSwapCache) {
-            // In Linux such a folio is newly allocated, and has no flags yet.
+            // In Linux such a folio is newly allocated, and has none of the remaining flags yet.
             return false;
         }
         if (flag == PageFlag.ANON) {

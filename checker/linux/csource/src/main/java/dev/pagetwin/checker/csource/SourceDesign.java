@@ -331,7 +331,7 @@ public final class SourceDesign implements Design {
         return new SourceDesign(name, compilers, baseIgnoringLeaks, coverage, /* reportsLeaks= */ false);
     }
 
-    /** Whether the base fails on the same steps. If so, the failure is remembered, and not blamed on the patch. */
+    /** Whether {@link InheritedFailures} blames this failure on the base. If so, the failure is remembered. */
     @Override
     public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return inheritedFailures != null

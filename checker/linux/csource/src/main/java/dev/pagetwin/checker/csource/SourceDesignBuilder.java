@@ -87,7 +87,7 @@ final class SourceDesignBuilder {
         List<Path> patchedFiles =
                 new ArrayList<>(files.stream().map(patch::patchedCopyOrOriginal).toList());
         patchedFiles.addAll(patch.addedFiles(patchedFiles));
-        // patchedTree has only the files that the patch touches. All other headers come from the original tree.
+        // patchedTree has only the files that the patch touches. The original tree supplies the others.
         List<Path> headerSearchPath = List.of(patchedTree, tree);
         return compile(patchedFiles, extraHeaders, headerSearchPath, directory.resolve("after"), base, patch.changes());
     }
@@ -119,7 +119,7 @@ final class SourceDesignBuilder {
     /**
      * Compiles one version of the files, patched or not.
      *
-     * @param headerSearchPath the directories to search, in order, for the kernel's headers
+     * @param headerSearchPath the directories to search, in order, for the kernel headers that a shim needs
      * @param directory where to build
      * @param changes what the patch changes in the files; empty for unpatched files
      */

@@ -16,9 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Runs the user's C code as the tag store, which keeps the MTE tags of swapped-out pages.
  *
- * <p>The superclass is the Java version of arm64's hooks. This class forwards each hook, such as {@code
- * arch_prepare_to_swap}, to the C code through {@link TagCalls}. {@code copy_highpage} and {@code mte_sync_tags} are
- * optional: if the C files lack them, the Java versions run.
+ * <p>This class forwards the hooks for swap, such as {@code arch_prepare_to_swap}, to the C code through {@link
+ * TagCalls}. It also forwards {@code copy_highpage} and {@code mte_sync_tags}, if the C files define them. All other
+ * hooks for pages in RAM run in Java, in the superclass.
  *
  * <p>If a C hook takes only one page, this class calls it for each page of a large folio. That loop is then pagetwin's
  * and not the user's, and the test report says so in a note (a {@link Substitution}). The exception is {@code
@@ -78,7 +78,7 @@ class StoreInC extends Mte {
         return functions;
     }
 
-    /** Forgets all that was read from the C state, because that state changes. */
+    /** Forgets everything that was read from the C state. Call this whenever that state may change. */
     final void invalidateCaches() {
         cache.clear();
         onStateChanged();

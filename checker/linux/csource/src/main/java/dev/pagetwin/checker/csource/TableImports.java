@@ -136,7 +136,7 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
             tables.flushFromC(mm, firstPage, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
             return 0;
         });
-        // Whether the CPU has level 3 of break-before-make: a block may change its size without being unmapped first.
+        // Whether the CPU has level 3 of break-before-make: a block may be folded or unfolded without a TLB flush.
         int level3 = Cpu.BBM_WITHOUT_ABORTS;
         handlers.put("has_bbml3", args -> tables.cpu().bbmLevel() >= level3 ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.

@@ -90,8 +90,8 @@ final class TagCalls {
      * Calls {@code mte_sync_tags} if the PTE being set needs it. Returns false if the user's files do not define it.
      *
      * <p>To allow races, the model may split the initialisation of a page's tags into two steps. The first takes
-     * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is not
-     * called for the second step: this method sets the flag itself.
+     * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is
+     * called for neither step. The first runs in Java, and for the second this method sets the flag itself.
      */
     boolean syncTagsIfDefined(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
@@ -119,7 +119,7 @@ final class TagCalls {
         return SWAP_PTE_MARK | ((long) PteCodec.swapType(pte) << HookFolio.SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
 
-    /** Calls {@code arch_prepare_to_swap} once for a whole folio. Returns whether the tags were saved. */
+    /** Calls {@code arch_prepare_to_swap}, or its fallback, once for a whole folio. Returns false on an error. */
     boolean saveFolio(int headPfn, @SlotNo int firstSlot, int folioPages) {
         return savePageOfFolio(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
     }
@@ -131,7 +131,7 @@ final class TagCalls {
         return errno == 0;
     }
 
-    /** Calls {@code arch_swap_restore} once for a whole folio. */
+    /** Calls {@code arch_swap_restore}, or its fallback, once for a whole folio. */
     void restoreFolio(@SlotNo int firstSlot, int headPfn, int folioPages) {
         restorePageOfFolio(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
     }

@@ -126,7 +126,7 @@ final class TagSandbox {
     }
 
     /**
-     * Resets the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link
+     * Resets the globals, the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link
      * #updateLatestSnapshot}.
      */
     void resetToBoot() {
@@ -176,7 +176,7 @@ final class TagSandbox {
         return handlers;
     }
 
-    /** Makes the handler of a C function without a result. The sandbox ignores the value that it returns. */
+    /** Makes the handler of a void import. The handler returns 0, which the sandbox ignores. */
     private static WasmInstance.ImportHandler returningVoid(Consumer<long[]> function) {
         return args -> {
             function.accept(args);
@@ -226,7 +226,7 @@ final class TagSandbox {
 
     /**
      * To simulate a race, the model may show a hook an outdated {@code PG_mte_tagged}: clear, though another task has
-     * just set it. This method ends that, as a lock or an atomic operation would.
+     * just set it. This method makes the latest value visible, as a lock or an atomic operation would.
      */
     private void showLatestPageFlags() {
         env.ownLockTaken();
@@ -302,7 +302,7 @@ final class TagSandbox {
         }
     }
 
-    /** Runs the checks at the end of a call. The C frames are still on the stack, so a failure gets a C location. */
+    /** Runs the checks at the end of a call. The C wrapper has not returned yet, so a failure gets a C location. */
     private void endHook() {
         locks.requireNoneHeld();
         pageTags.requireLockedPagesAreTagged();

@@ -90,7 +90,7 @@ public final class AnyCalls {
         return forms;
     }
 
-    /** Every program has one data file. Calls on it are tried only if the program maps it or has such a call. */
+    /** Calls on the program's one file are tried only if the program uses {@code map=} or has such a call. */
     private static List<CallType> typesToTry(Program program) {
         boolean usesFile = program.uses(Arg.MAP) || program.calls().stream().anyMatch(call -> isOnFile(call.type()));
         return Stream.of(CallType.values())

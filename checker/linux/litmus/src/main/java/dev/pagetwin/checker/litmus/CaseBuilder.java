@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>{@link CallLineParser} parses each call, and the {@code setup} line, which has the kernel's settings.
  *   <li>{@link #checkInSequence} checks that each call is <em>defined</em>: the specification must be able to predict
- *       its effect. A {@link Memory} holds the predicted state between two calls.
+ *       its effect. {@code unchecked=yes} allows most other calls too. A {@link Memory} holds the predicted state
+ *       between two calls.
  *   <li>{@link #checkRaces} checks that the races can run on a real kernel. A call with {@code race=N} races with the
  *       next N calls, which run in a second thread.
  * </ol>
@@ -70,7 +71,7 @@ final class CaseBuilder {
             // turn.
             int callToFail = indexOfCallWithStar(Arg.FAIL_NTH);
             int callToPreempt = indexOfCallWithStar(Arg.DELAY);
-            // NONE is a placeholder. LitmusParser later adds the values that the test asks to see or asserts.
+            // NONE is a placeholder. LitmusParser later adds the facts that the test asks to see or asserts.
             return new Litmus.Case(valueByVariable, program, callToFail, callToPreempt, NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (valueByVariable.isEmpty()) {
@@ -112,7 +113,7 @@ final class CaseBuilder {
             pages = AnyCalls.pagesWithRoomToMove(pages, setup);
         }
         if (indexOfCallWithStar(Arg.DELAY) != Program.NO_CALL) {
-            // On a kernel, delay=* needs one more page, which is used to drain the per-CPU LRU batches.
+            // On a kernel, delay=* uses a spare page, if there is one, to drain the per-CPU LRU batches.
             pages++;
         }
         return Math.min(pages, Arg.PAGES.max());
@@ -152,7 +153,7 @@ final class CaseBuilder {
         return Errors.withDocumentedError(memory, call);
     }
 
-    /** The predicted mappings after the call if nothing races with it, or null if the call is undefined. */
+    /** The predicted mappings after the call if nothing races with it, or null if the test may not make the call. */
     private static @Nullable Memory stateAfterRunningAlone(Call call, Memory before) {
         Call withoutRace = call.with(Arg.RACE, 0);
         return new Step(withoutRace).predictVmas(before);

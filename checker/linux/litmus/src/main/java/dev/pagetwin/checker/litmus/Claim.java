@@ -19,9 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * has an <em>outcome</em>: the <em>facts</em> that its calls have reported, such as a result or a tag. A call that
  * covers several pages reports a value for each page.
  *
- * <p>For example, {@code require n=1 5:tag=3 5:!cont} says: in the cases where the variable {@code n} is 1, call 5 must
- * report the tag 3 and no contiguous bit. Here {@code require} is the {@link Kind}, {@code n=1} selects the cases, and
- * the other two words are {@link Term}s. Each term compares one {@link Fact}, such as {@code 5:tag}, with values.
+ * <p>For example, {@code require n=1 5:tag=3 6:!cont} says: in the cases where the variable {@code n} is 1, call 5 must
+ * report the tag 3, and call 6 no contiguous bit. Here {@code require} is the {@link Kind}, {@code n=1} selects the
+ * cases, and the other two words are {@link Term}s. Each of these compares one {@link Fact}, such as {@code 5:tag},
+ * with values.
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written

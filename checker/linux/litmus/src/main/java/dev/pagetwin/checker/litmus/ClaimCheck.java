@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>The claim <em>does not hold</em> if a case breaks it. If the case breaks it on the base too, the patch is not
  *       blamed.
- *   <li>Otherwise it <em>cannot be judged</em> if one of its facts is unknown, or runs are missing.
+ *   <li>Otherwise it <em>cannot be judged</em> if a fact is unknown, runs are missing, or its cases were skipped.
  *   <li>Otherwise it <em>holds</em>.
  * </ul>
  */

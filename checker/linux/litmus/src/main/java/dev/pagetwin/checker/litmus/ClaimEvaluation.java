@@ -68,8 +68,8 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     }
 
     /**
-     * Whether a missing run, or an unknown value, might have satisfied an {@code exists} claim. The other kinds of
-     * claim are broken by an outcome that was seen, and more outcomes cannot undo that.
+     * Whether a missing run, or an unknown value, might have satisfied an {@code exists} claim. A {@code require} or
+     * {@code forbid} claim is broken by an outcome that was seen, and more outcomes cannot undo that.
      */
     private boolean mayHaveUnseenWitness(List<Litmus.Case> family) {
         return claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);

@@ -25,7 +25,7 @@ public record Fact(int call, String name) {
         /** What the call returns. It may also be the name of an error. */
         RESULT("0.." + Arg.PAGES.max(), "0"),
         SIGNAL(String.join(",", RunOutcome.SIGNALS), RunOutcome.signalName(Observation.Fault.NONE)),
-        /** The byte that fills a granule. The highest value, {@code TORN}, stands for a mix of bytes. */
+        /** The byte that fills a granule. The highest value, {@code TORN}, stands for a mix of bytes or hwpoison. */
         DATA("0.." + Content.TORN),
         TAG("0.." + Arg.TAG.max()),
         /** A NUMA node. */

@@ -98,7 +98,7 @@ public final class JointTable {
         return parts.toString();
     }
 
-    /** The text to print: the comment at the top of the test, the table, and notes on gaps and hidden facts. */
+    /** The text to print: the test's question, the table, and notes on gaps and hidden facts. */
     public List<String> lines() {
         Litmus test = test();
         ColumnComparison comparison = compareColumns(test);

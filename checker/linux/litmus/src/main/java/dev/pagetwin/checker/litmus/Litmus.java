@@ -43,7 +43,7 @@ import java.util.stream.Collectors;
  * @param name the name of the test's file
  * @param text the contents of that file
  * @param pageSize in bytes. It decides how many pages a test means by {@code cont} (a contpte block) and {@code pmd}
- * @param question the comment at the top of the file, or empty
+ * @param question the first paragraph of the comment at the top of the file, or empty
  * @param labels the name of each call, by default its number
  * @param callTexts the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
@@ -78,7 +78,7 @@ public record Litmus(
      *     run its second, and so on
      * @param sweptDelayCall the index of the call with {@code delay=*}, or {@link Program#NO_CALL}. Each run preempts
      *     that call at another point
-     * @param facts the facts that the test asks to see, such as a call's result or the tag that it reads
+     * @param facts the facts that the test names in its claims and {@code show} lines
      * @param anyChoice the calls that stand for the {@code any} lines
      */
     public record Case(

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  */
 final class LitmusParser {
     /**
-     * The most calls in a test. A real kernel can be given 4096, but pagetwin needs room for calls of its own, which it
+     * The most calls in a test. A real kernel can be given 4095, but pagetwin needs room for calls of its own, which it
      * adds when it tries each timing of a race ({@code delay=*}).
      */
     private static final int MAX_CALLS = 2048;

@@ -46,7 +46,7 @@ final class LitmusVariables {
                 ? LitmusWord.join(words.subList(FIRST_VALUE_WORD, words.size()))
                 : LitmusWord.wordOrEndOfLine(words, FIRST_VALUE_WORD);
         String compactList = valueList.text().replace(", ", ",");
-        // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
+        // Expand ranges such as 1..4 or 1..cont. A single size such as cont stays symbolic.
         List<String> expanded = valueList.parseOrReject(() -> Ranges.expand(sizes.evaluateRangeEnds(compactList)));
         List<String> values = expanded.stream().distinct().toList();
         valueList.rejectUnless(

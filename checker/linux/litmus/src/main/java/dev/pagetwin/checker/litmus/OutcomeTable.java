@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * them, and asks only which outcomes each case has.
  *
  * @param tested the runs on the kernel or model under test
- * @param base the runs on the base, or null if no patch is tested
+ * @param base the runs on the base, or null if no patch is tested, or the test has ended before them
  */
 public record OutcomeTable<C extends Column>(
         Litmus test, C tested, @Nullable C base) {
@@ -115,7 +115,7 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * The exemptions that the patched kernel needs, and the base does not. pagetwin checks that each run follows the
+     * The exemptions that the patched kernel needs, and the base does not. pagetwin checks that runs follow the
      * rules of TLB maintenance. An {@link Exemption} excuses a situation in which Linux departs from these rules on
      * purpose. The list is empty unless every case is compared.
      */

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>For example, the three lines {@code mmap; any 2; read} can become the four calls {@code mmap; fork; mlock; read}.
  * Then {@code chosen} is {@code [fork, mlock]}, and {@code lineStarts} is {@code [0, 1, 3]}.
  *
- * <p>A call is <em>defined</em> in a state if the specification says what it does there. Only such calls are added.
+ * <p>A call is <em>defined</em> in a state if the specification says what it does there. Only such calls are added,
+ * except that {@code unchecked=yes} also allows most undefined calls of the file.
  *
  * @param caseInFile the case as the file has it, with one call for each line. An {@code any} line has a placeholder
  * @param memory the predicted state after the calls
@@ -39,7 +40,7 @@ record PartialCase(
         return new PartialCase(caseInFile, memory, calls, chosen, append(lineStarts, calls.size()));
     }
 
-    /** Returns a copy with one of the file's calls added. An undefined call, like a read after an exit, is dropped. */
+    /** Returns a copy with one of the file's calls added. An impossible call, like a read after an exit, is dropped. */
     PartialCase withCallFromFile(Call call) {
         // A call's argument error= says which error it must return. The chosen calls have changed the state, so compute
         // that error again. A test with unchecked=yes does not check results.
@@ -58,7 +59,7 @@ record PartialCase(
     }
 
     /**
-     * The state after a call, or null if the call is undefined. Only its VMAs matter here. Calls are added one at a
+     * The state after a call, or null if it may not be made. Only its VMAs matter here. Calls are added one at a
      * time, so a race is ignored until {@link #finish} checks it.
      */
     private @Nullable Memory memoryAfter(Call call) {

@@ -16,8 +16,8 @@ import java.util.StringJoiner;
  *
  * <ul>
  *   <li>A <em>varying</em> fact differs between outcomes, and is printed in the rows.
- *   <li>A <em>shared</em> fact is equal in all outcomes, and is printed once, above the rows. It is left out if it has
- *       its usual value, such as the result 0, and the test does not ask for it.
+ *   <li>A <em>shared</em> fact is equal in all outcomes that have its call, and is printed once, above the rows. Unless
+ *       the test asks for it, it is left out if it is unknown or has its usual value, such as the result 0.
  * </ul>
  */
 final class PrintedFacts {
@@ -75,7 +75,7 @@ final class PrintedFacts {
     Map<String, String> sharedValues() {
         Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
-            // A shared fact has the same value in every outcome, so any outcome will do.
+            // A shared fact has the same value in every outcome that has its call, so any of these will do.
             RunOutcome example = outcomesWithCall(fact.call(), outcomes).get(0);
             sharedValues.putAll(valuesByLabel(List.of(fact), example));
         }

@@ -66,8 +66,8 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     }
 
     /**
-     * The names of the facts that a call can report, apart from costs and counters. Empty if the process is killed
-     * during the call.
+     * The names of the facts that a call can report, apart from costs, counters, and the facts of {@code observe}
+     * with {@code view=process} or {@code view=file}. Empty if the process is killed during the call.
      */
     public static List<String> factNamesShownBy(Call call) {
         if (call.has(Arg.KILL)) {

@@ -7,7 +7,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A {@link Claim} that the runs of a litmus test break, or leave undecided.
  *
  * @param message follows the claim's text, as in "does not hold for n=2"
- * @param run a run that breaks the claim, if the cause is {@link Cause#BROKEN} and a single run can show that
+ * @param run a run that breaks the claim, if the cause is {@link Cause#BROKEN} and a single run can show that. Always
+ *     null for an {@code assume} claim
  */
 public record UnmetClaim(
         Litmus test,

@@ -8,7 +8,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Contpte bugs that show only when another CPU races with the kernel, or only on a certain kind of CPU. A contpte
+ * Contpte bugs that need a second CPU, mostly to race with the kernel, or a certain kind of CPU. A contpte
  * <i>block</i> is a run of PTEs with arm64's contiguous bit. To <i>unfold</i> a block is to clear that bit.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:

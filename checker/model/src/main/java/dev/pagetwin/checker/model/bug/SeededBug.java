@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record SeededBug(
         String id, String category, String preset, Compare compare, String property, String origin, Design design) {
 
-    /** The property checked first at each step: specification and implementation have equal results and states. */
+    /** The property of a bug that need not violate a named rule: any failure, such as a different state, shows it. */
     public static final String AGREEMENT = "Agreement";
 
     /** The properties that a failing run must violate to show this bug. Empty for {@link #AGREEMENT}. */

@@ -59,7 +59,7 @@ final class StorageBugs {
                             setReserved(head, frames.pages(head));
                         }
                     }),
-            // An interrupted tag storage reservation returns success.
+            // A reservation that a signal interrupts is rolled back, but the page is flagged as having storage.
             tagStorageBug("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
@@ -153,7 +153,7 @@ final class StorageBugs {
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
-                            // The correct method also refuses a block that is being reserved, and has no users yet.
+                            // The correct method also refuses a block that has no users yet but is being reserved.
                             return isStorageFrame(frame) && users(blockAround(frame)) > 0;
                         }
                     }),

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Bugs in three other ways to store the tags of swapped-out pages: compressed, in a slab, or in a file. The compression
+ * Bugs in three alternative stores for the tags of swapped pages: compressed, in a slab, or in a file. The compression
  * is run-length encoding, where a <i>run</i> is a sequence of granules with the same tag.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:

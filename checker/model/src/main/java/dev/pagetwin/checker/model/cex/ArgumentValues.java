@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class ArgumentValues {
     /**
      * Matches the values that make a chosen memory allocation fail: {@code fails-at-3} (only the third allocation of
-     * the step fails) and {@code fails-from-3} (all from the third on). They are legal, but not in {@link #values}.
+     * the step fails) and {@code fails-from-3} (all from the third on). Only {@code tagalloc} accepts them.
      */
     private static final Pattern FAIL_NTH = Pattern.compile("fails-(at|from)-([1-9][0-9]{0,2})");
 

@@ -63,7 +63,7 @@ public final class BoundsReader {
      * @param tags the number of values that a tag can have
      * @param data the number of values that a page's data can have
      * @param offsets the number of pages in the shmem file, or 0 without shmem
-     * @param order the order of large folios, or 0 without large folios
+     * @param order the largest order of a folio, or 0 without large folios
      * @param devices the number of swap devices
      * @param cont the number of PTEs in a contpte block, or 0 without contpte
      */
@@ -190,7 +190,7 @@ public final class BoundsReader {
 
     /**
      * Refuses a machine that has regions, and whose profile says scrub=on. With scrub=on the kernel zeroes the tags of
-     * every new page, but with regions a new page may have no storage for its tags yet.
+     * every page that it zeroes, but with regions a page may have no storage for its tags yet.
      *
      * @throws CexException for such a machine; the error points at the word {@code place}
      */

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /**
  * Reads the fields of a counterexample file for the {@link CexParser}. A field is a line that begins with its name,
- * such as {@code design mte}. Each method that takes a {@code field} reads the next line, which must be that field. A
+ * such as {@code design mte}. Each {@code read} method reads the next line, which must be the given {@code field}. A
  * parameter {@code expected} describes the value, for an error message.
  */
 final class CexFieldReader {

@@ -9,7 +9,7 @@ package dev.pagetwin.checker.model.cex;
  * that names a part of the state, the specification's value, and the implementation's value.
  */
 public final class CexLimits {
-    /** The longest line, in characters. */
+    /** The longest line, in characters. A wrapped line counts as one, together with its continuations. */
     static final int MAX_LINE_LENGTH = 400;
 
     /** The number of characters before a field's value: the field's name, padded with spaces. */
@@ -32,7 +32,7 @@ public final class CexLimits {
 
     /**
      * The longest description line, without its {@code "# "}. The limit is greater than {@link #WRAP_WIDTH}, to leave
-     * room for a long word, which cannot be wrapped.
+     * room for a long word, which cannot be wrapped. It also limits the sentence of the {@code harm} field.
      */
     static final int MAX_DESCRIPTION_LENGTH = 98;
 

@@ -19,7 +19,7 @@ public final class CexTextRules {
 
     private CexTextRules() {}
 
-    /** The length in Unicode code points, which is what all limits count. */
+    /** The length in Unicode code points, which is what the limits on the length of text count. */
     static int length(String text) {
         return text.codePointCount(0, text.length());
     }

@@ -18,10 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A counterexample: a sequence of steps after which a design (the implementation under test) differs from the
- * specification. This record is the content of a {@code .cex} file; {@link CexParser} shows an example. The constructor
- * checks that every field fits the format, so printing and parsing give the same record back.
+ * specification, or fails another check. This record is the content of a {@code .cex} file; {@link CexParser} shows an
+ * example. The constructor checks that every field fits the format, so printing and parsing give the same record back.
  *
- * <p>The first difference is the <em>divergence</em>. It is often internal, and a program notices it only later. For
+ * <p>The first failure is the <em>divergence</em>. It is often internal, and a program notices it only later. For
  * example, step 5 forgets to save a page's tags, and the program reads a wrong tag at step 8. Then {@code steps} holds
  * the steps 1 to 5. The {@link Impact} holds the steps 6 to 8, and the {@link Harm}: the tags are lost.
  *
@@ -30,11 +30,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param design the design under test
  * @param bug the id of the seeded bug, a bug that was planted in the design to test the checker; null if the unmodified
  *     design fails
- * @param preset the named configuration that the bounds came from; only for information
+ * @param preset the named configuration that the bounds came from; later searches take their operations from it
  * @param bounds the sizes and settings of the modelled machine
  * @param compare how strictly the design is compared with the specification after each step
  * @param minimal the number of steps, and what is known about whether a shorter counterexample exists
- * @param source the search that found it
+ * @param source where the steps came from, such as "seed 1" or "hand-written steps"
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
  * @param steps the steps up to the divergence, with the specification's results
  * @param divergence the failure at the last step; the constructor cleans and shortens its text to fit the file

@@ -38,7 +38,7 @@ public final class DivergenceSanitiser {
     /**
      * Makes a text fit for a column. Each character that is not printable ASCII becomes "?", and runs of spaces become
      * one space. A text that is too long is cut, and then ends with its full length and its hash, so that two different
-     * texts still differ.
+     * texts almost certainly still differ.
      */
     private static String sanitiseColumn(String text, int maxLength) {
         String ascii =

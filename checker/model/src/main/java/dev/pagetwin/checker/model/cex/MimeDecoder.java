@@ -40,7 +40,7 @@ public final class MimeDecoder {
      * errors match the user's file.
      *
      * @param file the name to use in errors
-     * @throws CexException if the mail's MIME parts are malformed or nested too deeply
+     * @throws CexException if the mail's MIME parts are malformed or nested too deeply, or mime4j is missing
      */
     public static List<String> decode(String file, byte[] bytes) throws CexException {
         String plain = new String(bytes, StandardCharsets.UTF_8);

@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The {@code minimal} field of a counterexample: how many steps it has, and what is known about shorter ones.
  *
  * @param steps the length after shrinking
- * @param from the length before shrinking, or null if it was never longer
+ * @param from the length before shrinking, or null if it was not shrunk, or if shrinking made it longer
  * @param claim the guarantee
  */
 public record Minimal(int steps, @Nullable Integer from, Claim claim) {

@@ -21,7 +21,7 @@ import java.util.List;
  *   <li>{@code save}: at which point of swap-out the tags are saved;
  *   <li>{@code slotcache}: whether the swap slot cache is on;
  *   <li>{@code device}: whether the swap device is synchronous;
- *   <li>{@code scrub}: whether the kernel zeroes the tags of every new page;
+ *   <li>{@code scrub}: whether zeroing a page always zeroes its tags too;
  *   <li>{@code claim}: when RAM is reserved for tags, on a machine that also lends that RAM to programs;
  *   <li>{@code cpu}: the kind of CPU.
  * </ul>

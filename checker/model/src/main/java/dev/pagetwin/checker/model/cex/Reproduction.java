@@ -64,10 +64,10 @@ public final class Reproduction {
      * Whether the properties that are violated now match the recorded properties. Normally every recorded property must
      * still be violated.
      *
-     * <p>There is one exception. A property is either an invariant, or a {@link DesignPromise}: a guarantee that every
-     * design must give. The checker reports a broken promise only if no invariant is violated. So an invariant that was
-     * added after the file was written can hide the recorded promises. A file that records only promises therefore
-     * matches any violated invariant.
+     * <p>There is one exception. A property is an invariant, a monitor of hardware events, or a {@link DesignPromise}:
+     * a guarantee that every design must give. The checker reports a broken promise only if no other property is
+     * violated. So an invariant or monitor that was added after the file was written can hide the recorded promises. A
+     * file that records only promises therefore matches any violated invariant or monitor.
      */
     static boolean stillBreaks(List<String> recorded, List<String> found) {
         List<String> promises =

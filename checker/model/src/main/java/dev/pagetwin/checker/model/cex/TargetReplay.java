@@ -39,7 +39,7 @@ public record TargetReplay(
      * @throws ReferenceBug if the steps also fail on pagetwin's own implementation, the reference
      */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
-        // A profile is a swap configuration. The design picks the one closest to the file's that it supports.
+        // A profile is the kernel's configuration. The design picks the one closest to the file's that it supports.
         Bounds bounds =
                 cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
         // Only PROGRESS checks after each step that calls can finish and memory can be freed. Keep it if recorded.

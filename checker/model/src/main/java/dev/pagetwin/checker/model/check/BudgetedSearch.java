@@ -29,7 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>In two cases the search then goes on for a few thousand steps, which is called an <em>extension</em>:
  *
  * <ul>
- *   <li>Nothing has failed, but something is still untested, such as an operation that never ran.
+ *   <li>Nothing has failed, but something is still untested, such as an operation that never ran. Such extensions
+ *       repeat, up to a limit. There are none if the user has given {@code --steps}.
  *   <li>The failure is a mere difference between the states of the two models. A crash, or a violated property such as
  *       {@code NoLostTags}, would make a clearer report.
  * </ul>
@@ -65,7 +66,7 @@ final class BudgetedSearch {
     /** The user's {@code --steps}, or else the default number. */
     private final long budgetSteps;
 
-    /** The steps that the extensions have added to the budget. */
+    /** The steps that the extensions for what is untested have added to the budget. */
     private long extraSteps;
 
     /**
@@ -200,7 +201,7 @@ final class BudgetedSearch {
         return Math.min(1, (double) search.coverage().steps() / schedule.defaultSteps());
     }
 
-    /** The steps past the budget. */
+    /** The steps that were added to the budget because something was still untested. */
     long extraSteps() {
         return extraSteps;
     }

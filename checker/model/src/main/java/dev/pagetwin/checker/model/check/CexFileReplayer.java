@@ -58,7 +58,7 @@ public final class CexFileReplayer {
     /** See {@link #readErrors()}. */
     private final List<String> readErrors = new ArrayList<>();
 
-    /** The counterexamples that {@link #replayOnDesign} has run. {@link #showDesignOutput} runs them again. */
+    /** What {@link #replayOnDesign} has run, except skipped files. {@link #showDesignOutput} runs these again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
     public CexFileReplayer(@Nullable Design chosenDesign, Compare compare) {

@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param design the design under test. If null, {@code check} tests pagetwin's own implementation, and the other two
  *     commands use the design or the seeded (deliberately planted) bug that each file names
- * @param compare what {@code check} and {@code replay} compare after each step
+ * @param compare what {@code check} and {@code replay} compare after each step. If {@code design} is null, a
+ *     counterexample file uses its own recorded comparison instead
  * @param settings the options of {@code check}
  * @param exhaustive runs the search of {@code shrink --exhaustive}, which proves that no shorter counterexample exists.
  *     Null without that option

@@ -35,8 +35,8 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>{@link ReferenceBug}: the bug is in pagetwin's own implementation, the reference. Its steps are shrunk as
  *       usual.
- *   <li>{@link UnshrunkFailure}: the failing steps cannot be run again, for example because they loop forever. They are
- *       written as they are.
+ *   <li>{@link UnshrunkFailure}: the failing steps cannot be shrunk, for example because they loop forever or do not
+ *       fail again. They are written as they are.
  * </ul>
  */
 public final class EarlyFailures {

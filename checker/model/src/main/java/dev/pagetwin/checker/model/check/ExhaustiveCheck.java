@@ -24,17 +24,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The command {@code explore}: compares a design with the specification in every reachable state of some presets. A
  * <em>preset</em> is a small, named machine configuration with a set of operations.
  *
- * <p>This record holds the command's options. {@link ExhaustivePlan} turns them into one search for each preset, and
+ * <p>This record holds the command's options. {@link ExhaustivePlan} turns them into searches of one preset each, and
  * {@link ExhaustiveRunner} runs those searches and reports on them.
  *
  * @param design the scheme for managing memory tags that is under test
  * @param compare what is compared after each step
  * @param wantedBug the seeded (deliberately planted) bug to look for, or null to look for any failure
  * @param presets the names of the presets. If the list is empty, the default is the preset of the wanted bug. If no bug
- *     is wanted either, the default is all presets that are small enough
+ *     is wanted either, the default is {@code Presets.exhaustible()}
  * @param specOnly whether to search the specification alone, without the design
  * @param symmetry whether to treat states as one if they differ only in the numbering of processes, pages or slots.
- *     Ignored if the design is not known to allow that
+ *     Ignored in the search of a design that is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
  * @param tablePath the file to which the rows are written as a table, or null. If the command is interrupted and run

@@ -16,7 +16,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Works out which searches an {@link ExhaustiveCheck} runs. There is one search for each <em>preset</em> (a small,
+ * Works out which searches an {@link ExhaustiveCheck} runs. Each search covers one <em>preset</em> (a small,
  * named machine configuration), and an {@link ExplorationSettings} describes it.
  *
  * <p>A check either looks for any failure, or for one <em>wanted</em> bug: a bug that we have planted on purpose.
@@ -111,8 +111,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /**
-     * Whether to treat states as one if they differ only in the numbering of processes, pages or slots. The user must
-     * have asked for that, and the design must be known not to depend on the numbering.
+     * Whether to treat states as one if they differ only in the numbering of processes, pages or slots. The check must
+     * ask for that. If a design is searched, it must also be known not to depend on the numbering.
      */
     boolean usesSymmetry() {
         if (!check.symmetry()) {

@@ -40,7 +40,7 @@ final class ExhaustiveRunner {
     /** Samples the progress over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
 
-    /** Whether each enabled operation must run at least once. That is required only of pagetwin's correct design. */
+    /** Whether each enabled operation must run at least once. That is required only of the reference design. */
     private final boolean requiresEveryOperation;
 
     /** Saves the rows, so that an interrupted command can resume. Null without {@code --table}. */

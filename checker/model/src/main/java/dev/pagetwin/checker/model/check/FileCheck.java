@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param selected the design under test, or null. If it is null, a step file runs on pagetwin's reference
  *     implementation, and a counterexample runs on the design or the seeded (deliberately planted) bug that it names
- * @param compare what is compared after each step
+ * @param compare what is compared after each step. If {@code selected} is null, a counterexample uses its own recorded
+ *     comparison instead
  */
 public record FileCheck(@Nullable Design selected, Compare compare, RunContext context) {
     /**

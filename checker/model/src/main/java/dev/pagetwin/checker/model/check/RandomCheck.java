@@ -148,7 +148,7 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.expandNames("--preset", settings.presets());
-        // The schedule lists the runs of the random search. It begins with the recorded steps of each seeded bug.
+        // The schedule lists the runs of the random search. It begins by replaying the seeded bugs that apply.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         RandomCheckReporter.Findings findings = runTests(schedule);
         reviewNotes = findings.search().coverage().reviewNotes();

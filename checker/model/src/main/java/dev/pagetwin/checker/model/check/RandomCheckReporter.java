@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param design the implementation under test
  * @param checksChosenDesign false in pagetwin's self-test, which tests pagetwin's own reference implementation
- * @param selectedPresets the presets (named machine configurations) that the user has asked for
+ * @param selectedPresets the presets (named machine configurations) that the user has asked for, or the defaults
  * @param startNanos the time at which the check began
  */
 record RandomCheckReporter(
@@ -48,7 +48,7 @@ record RandomCheckReporter(
      * @param replayer has the results of the replayed counterexample files
      * @param search has the counts of what the random runs have tested
      * @param budgeted has the budget of that search, and says how much of it was spent
-     * @param knownFailures the signatures of the failures that were met, but that the user has listed as known
+     * @param knownFailures the signatures of the known failures that were met, such as those in the baseline file
      * @param suiteSummary lists the parts of the implementation's test suite that have run; null if it was skipped
      * @param core the result of searching the small abstract models
      * @param failure the new failure that has ended the check, or null
@@ -133,7 +133,7 @@ record RandomCheckReporter(
                 untested);
     }
 
-    /** The random search begins by replaying the steps of each seeded bug. This adds those replays to the counts. */
+    /** The random search begins by replaying the seeded bugs that apply. This adds those replays to the counts. */
     private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
         int replayed = (int) Math.min(search.runs(), schedule.replayCount());

@@ -22,7 +22,7 @@ import java.util.function.IntSupplier;
  *
  * @param design the implementation under test
  * @param checksChosenDesign false in pagetwin's self-test, which tests the reference implementation
- * @param selectedPresets the named machine configurations that the user has selected
+ * @param selectedPresets the named machine configurations that the user has selected, or the defaults
  */
 record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset> selectedPresets) {
     /** The lines above the verdict with {@code --verbose}. */
@@ -44,8 +44,8 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
             return scope.lines();
         }
         Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
-        // Add the reasons why counterexample files were skipped, except in the self-test. The self-test skips only the
-        // files that need a real kernel, and the summary already says that no kernel was tested.
+        // Add the reasons why counterexample files were skipped, except in the self-test. There the usual reason is
+        // that a file needs a real kernel, and the summary already says that no kernel was tested.
         if (checksChosenDesign) {
             skipReasons.addAll(report.replayed().skippedByReason().keySet());
         }

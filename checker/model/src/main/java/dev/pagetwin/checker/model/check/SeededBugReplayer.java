@@ -25,7 +25,8 @@ import java.util.Set;
 
 /**
  * Replays the counterexample files of <em>seeded bugs</em>, which pagetwin keeps on purpose. Such a file passes if its
- * steps still fail as recorded. This class also remembers which bugs did so, for the summary.
+ * steps still fail as recorded, and pass on the reference design. This class also remembers which bugs were reproduced,
+ * for the summary.
  */
 final class SeededBugReplayer {
     /** Compares the run of a seeded bug with what its file records. */

@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * resume.
  *
  * <p>The table is written again after each search. A row holds too little to rebuild the report, so the full result of
- * each search is also saved, as a JSON file in the directory {@code FILE.unfinished}. The name of the JSON file is a
- * digest of the code and of the search's parameters. So a later command reuses a result only if the code and the
- * parameters are unchanged. The directory is deleted when the command ends without an interrupt.
+ * a search that has finished without a failure is also saved, as a JSON file in the directory {@code FILE.unfinished}.
+ * The name of the JSON file is a digest of the code and of the search's parameters. So a later command reuses a result
+ * only if both are unchanged. The directory is deleted when the searches end without an interrupt.
  */
 final class TableFile {
     private final Path file;
@@ -124,7 +124,7 @@ final class TableFile {
         table.add(row);
         Path target = savedFile(row.settings());
         // A search is finished if it has visited every state, or has passed its limit on states. Any other search was
-        // cut short by an interrupt or a full heap, so a later command must run it again.
+        // cut short by a failure, an interrupt or a full heap, so a later command must run it again.
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
                 || row.outcome().distinctStates() > row.settings().maxStates();
         if (target != null && finished && row.failingSteps() == null) {

@@ -14,7 +14,7 @@ public interface CallTracer extends StepListener {
         NOTHING,
         /** Hooks and services, with their arguments and results. */
         CALLS,
-        /** The lines of service calls, and the fields that change. This copies the fields around each hook. */
+        /** The source lines of service calls, and the fields that change. This copies the fields around each hook. */
         DETAILS,
         /** The checker's queries after the step. */
         DETAILS_AND_QUERIES

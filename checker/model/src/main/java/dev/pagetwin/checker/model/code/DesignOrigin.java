@@ -8,8 +8,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Where the code of a design comes from. Reports use this to name the design, to find its source files, and to print a
  * command that loads it again.
  *
- * <p>The default methods describe a design that is compiled into pagetwin. A design that was loaded at run time
- * overrides them.
+ * <p>The default methods describe a design that is compiled into pagetwin. A design that was loaded from a Java
+ * class overrides them.
  */
 public interface DesignOrigin {
     /** The origin of a design for which no class was loaded at run time. */

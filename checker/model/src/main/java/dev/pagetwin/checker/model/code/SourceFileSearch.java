@@ -26,7 +26,7 @@ public final class SourceFileSearch {
 
     private SourceFileSearch() {}
 
-    /** Finds one of pagetwin's own files by its path in a checkout. Returns null if there is no such checkout. */
+    /** Finds one of pagetwin's own files by its path in a checkout. Returns null if the file is not found. */
     static @Nullable Path findOwnFile(String file) {
         Path pagetwinRoot = Path.of(System.getProperty("pagetwin.root", ""));
         return findNear(List.of(pagetwinRoot, WORKING_DIRECTORY), Set.of(DEFAULT_PACKAGE), file);

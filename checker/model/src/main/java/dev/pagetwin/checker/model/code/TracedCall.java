@@ -28,7 +28,7 @@ import java.util.Set;
  * @param unrecorded how many further calls of services were left out because there were too many, as in an endless loop
  * @param changes the design's fields that this hook changed
  * @param events the number of hardware events (such as PTE writes and TLB flushes) that the step had logged when the
- *     call returned
+ *     call returned; 0 for a query after the step, and for an event on another CPU
  */
 public record TracedCall(
         String name,

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     one of its classes
  */
 public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
-    /** The design as merged in 2018, up to Linux 5.17: the swap count leaks if {@code arch_unmap_one()} fails. */
+    /** The design as merged in 2018, before the fix of 2022: the swap count leaks if {@code arch_unmap_one()} fails. */
     public static final Design POSTED =
             new AdiDesign("adi", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Finds presets by the names that users give on the command line or in a test. A preset is a small machine
+ * Finds presets by the names that users give on the command line or in a test. A preset is a machine
  * configuration with a set of operations. There are three kinds of name:
  *
  * <ul>

@@ -84,7 +84,7 @@ public final class CounterexampleDrafts {
     }
 
     /**
-     * What a counterexample says about its own length, such as "5 steps, shrunk from 80". It also says that no single
+     * What a counterexample says about its own length, such as "5 of 80 steps". It also says that no single
      * step can be dropped ({@code ONE_MINIMAL}), or else that shrinking ran out of budget ({@code UNFINISHED}).
      */
     static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
@@ -97,9 +97,9 @@ public final class CounterexampleDrafts {
     }
 
     /**
-     * The name of a preset in a counterexample file. If the preset combines features, its name is cut off at the first
-     * {@code @}: {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long, is put in
-     * kebab case and truncated.
+     * The name of a preset in a counterexample file. If the preset is generated from features, its name is cut off at
+     * the first {@code @}: {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long,
+     * is put in kebab case and truncated.
      */
     static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");

@@ -55,7 +55,7 @@ final class HarmSearch {
     }
 
     /**
-     * Adds the harm to the counterexample, if harm is found within the limit.
+     * Adds the harm to the counterexample, if harm is found within the limit. Otherwise adds the risk, if known.
      *
      * @param preset the configuration from which random steps are drawn: a machine size and the enabled operations
      */

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 
 /**
  * Turns a failing run of a random test into a short {@link Counterexample} that a person can read. The run has tested a
- * <em>design</em>: the reference implementation, with some of its code replaced. The stages are:
+ * <em>design</em>: the reference implementation, usually with some of its code replaced. The stages are:
  *
  * <ol>
  *   <li>Shrink the machine, and then the steps, as long as the run still fails in the same way. A
@@ -54,7 +54,10 @@ public final class RandomFailureShrinker {
     private final long seed;
     private final Stop stop;
 
-    /** The {@code seed} drives the random searches. The {@code stop} signal cancels both searching and shrinking. */
+    /**
+     * The {@code seed} drives the search for a shorter failure, and is recorded in the counterexample's source. The
+     * {@code stop} signal cancels both searching and shrinking.
+     */
     public RandomFailureShrinker(long seed, Stop stop) {
         this.seed = seed;
         this.stop = stop;
@@ -159,7 +162,7 @@ public final class RandomFailureShrinker {
 
     /**
      * Shrinks the machine on which the run fails. Returns {@code found} itself if the run is small already, or if the
-     * failure does not repeat on the smaller machine.
+     * smaller run does not fail, or fails without the design's patch too.
      */
     private static RandomSearch.FailingRun onSmallerMachine(
             Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed, Stop stop) {

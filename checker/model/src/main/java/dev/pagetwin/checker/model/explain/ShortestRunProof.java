@@ -20,9 +20,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Proves by exhaustive search that a counterexample is as short as possible: no shorter run on the same machine fails
- * in the same way. The caller gets the settings of the search from {@link #searchForShorterRun}, runs the search, and
- * passes the result to {@link #shortestCounterexample}.
+ * Proves by exhaustive search that a counterexample is as short as possible: no shorter run with the machine and the
+ * operations of {@link #presetToSearch} fails in the same way. The caller gets the settings of the search from
+ * {@link #searchForShorterRun}, runs the search, and passes the result to {@link #shortestCounterexample}.
  *
  * <p>In a <em>race</em>, another CPU accesses memory in the middle of a step. If the counterexample has no race, the
  * search leaves out races too.
@@ -108,7 +108,7 @@ public final class ShortestRunProof {
      */
     public Counterexample shortestCounterexample(ExplorationResult answer) {
         List<Op> shorter = answer.failingSteps();
-        // The 80 in "5 steps, shrunk from 80". Null if the counterexample was never longer than it is now.
+        // The 80 in "5 of 80 steps". Null if the counterexample was never longer than it is now.
         Integer lengthBeforeShrinking = cex.minimal().from();
         int steps = cex.steps().size();
         // The search's depth limit is at least 1. So for a counterexample of one step, what it finds is not shorter.

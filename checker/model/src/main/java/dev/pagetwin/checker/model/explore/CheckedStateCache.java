@@ -4,7 +4,8 @@ import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 
 /**
  * Remembers the states in which an exhaustive search has already compared the implementation with the specification.
- * Most steps reach such a state, and can skip the comparison.
+ * Most steps reach such a state, and can skip the comparison. A search of the specification alone uses the cache only
+ * to avoid computing keys again.
  *
  * <p>The cache is a map from one 128-bit hash of a state to another:
  *

@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Tests the {@code @Symmetric} annotation of a design (an implementation under test). The annotation declares that the
  * design behaves alike however processes, frames and swap slots are numbered. If several states differ only in their
  * numbering, the exhaustive search then visits just one of them. That is safe only if the declaration is true, so
- * this test runs before the search:
+ * this test runs {@link #RUNS} times before the search:
  *
  * <ol>
  *   <li>Draw a short random sequence of operations, and run it on the design.

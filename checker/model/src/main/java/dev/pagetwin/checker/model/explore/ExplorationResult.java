@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param settings the settings of the search: its preset, its design, and which failures it wants to find
  * @param outcome the raw result of the search engine: how it ended, and its counts
  * @param failingSteps a shortest operation sequence that fails, or null if none was found. Only failures selected by
- *     {@link ExplorationSettings#wantedFailures} count.
+ *     {@link ExplorationSettings#wantedFailures} count. A deadlock or leak may have a shorter sequence, unless a design
+ *     is searched with {@link Compare#PROGRESS}.
  * @param peakBytes peak memory use of the engine's tables and queue
  * @param nanos elapsed nanoseconds
  */
@@ -70,7 +71,7 @@ public record ExplorationResult(
 
     /**
      * The number of states whose progress got a search of its own, because the cheap proof ({@link ProgressProof}) did
-     * not apply to them, or because the mode is {@link Compare#PROGRESS}.
+     * not apply to them, or because a design is searched with {@link Compare#PROGRESS}.
      */
     public long statesWithProgressSearch() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);

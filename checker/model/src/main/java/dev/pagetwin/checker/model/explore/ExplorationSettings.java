@@ -14,18 +14,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the size of the machine and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
- * @param compare how strictly the design is compared with the specification. In every mode, the search also looks for
- *     deadlocks and leaks. {@link Compare#PROGRESS} looks for them in every state, and so finds the shortest way to
- *     one. The other modes skip the states that the cheap {@link ProgressProof} covers
+ * @param compare how strictly the design is compared with the specification; {@link Compare#RESULTS} counts as
+ *     {@link Compare#STATE}. Every search also looks for deadlocks and leaks. With a design, {@link Compare#PROGRESS}
+ *     looks for them in every state, and so finds the shortest way to one. Other searches skip the states that the
+ *     cheap {@link ProgressProof} covers
  * @param symmetry whether to use symmetry reduction, which merges states that differ only in the numbering of
  *     processes, frames and swap slots. This is sound only if the design does not depend on that numbering
  * @param depth the maximum number of steps, or {@link #NO_DEPTH_LIMIT}
  * @param maxStates once the breadth-first search has found more states than this, it does not go on to the next depth
  * @param wantedFailures selects the failures that end the search; the search ignores other failures, and does not go
  *     past them
- * @param trustsSpecification whether to skip the invariants, to save time. As long as the design does exactly what the
- *     specification does, they would test only the specification. As soon as the design does anything else, the search
- *     starts again with the invariants
+ * @param trustsSpecification whether the search of a design skips the invariants, to save time. As long as the design
+ *     does exactly what the specification does, they would test only the specification. As soon as the design does
+ *     anything else, the search starts again with the invariants
  */
 public record ExplorationSettings(
         Preset preset,

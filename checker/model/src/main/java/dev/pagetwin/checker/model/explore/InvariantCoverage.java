@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link CoverageCounters}. An invariant of the form "if A, then B" is only tested where its <em>precondition</em> A
  * holds, so there is a counter for each precondition.
  *
- * <p>For each state, the caller first calls {@link #invariantsBrokenIn} and then {@link #countState}. The counts go to
- * a {@link Sink}, which belongs to the search engine.
+ * <p>For each state, the caller first calls {@link #invariantsBrokenIn}, unless the search skips the invariants, and
+ * then {@link #countState}. The counts go to a {@link Sink}, which belongs to the search engine.
  */
 final class InvariantCoverage {
     // An oracle evaluates the invariants, and counts how often their preconditions hold.

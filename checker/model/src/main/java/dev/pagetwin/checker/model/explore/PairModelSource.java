@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the preset name
  * @param design the implementation under test, or null for the specification alone
- * @param profileDesign the design whose tag-saving policy the preset adopts
+ * @param profileDesign the design to which the preset is adapted; it also gives the mode of comparison
  * @param symmetry whether to merge states that differ only in the numbering of ids
  * @param depth the maximum number of steps
  * @param maxStates the number of states beyond which no further level is expanded

@@ -57,7 +57,8 @@ final class PairStepRunner {
     }
 
     /**
-     * Takes the action, or its current variant, and has it judged. Then takes it again with races, if it has any.
+     * Takes the action, or its current variant, and has it judged. If the step is correct and not a variant, takes it
+     * again with each of its races.
      *
      * @return the number of allocations that the implementation attempted in the run without a race
      */

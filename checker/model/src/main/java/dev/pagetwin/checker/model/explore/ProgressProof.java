@@ -16,7 +16,7 @@ import dev.pagetwin.spec.op.catalog.Teardown;
  * {@link RemainingWork#distanceToEndOfTeardown}. Suppose that a step from state A to state B lowers the measure. Then A
  * can make progress if B can, so A needs no direct test. The search visits B too (or an equivalent state), and examines
  * it in the same way. The measure cannot fall forever, so this chain ends in a state from which no step lowers it. Only
- * such states get the direct test.
+ * such states need the direct test.
  *
  * <p>Only some steps count. While work is in progress, these are the steps that finish it ({@link Finishing}). On an
  * idle machine, they are the steps that free memory ({@link Teardown}).
@@ -60,7 +60,7 @@ final class ProgressProof {
         boolean mayLowerMeasure =
                 idle ? actionTable.isUsedToFreeAllMemory(action) : actionTable.finishesPendingWork(action);
         if (mayLowerMeasure) {
-            // Some steps count only in some states. For example, a call may give up only if no frame is free.
+            // Some steps count only in some states. For example, a call may give up only if no taggable frame is free.
             hasStepThatLowersMeasure = RemainingWork.distanceToEndOfTeardown(after) < measure
                     && Finishing.mayFinishIn(actionTable.op(action), before);
         }

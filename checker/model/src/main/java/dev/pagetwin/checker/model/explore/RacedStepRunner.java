@@ -53,10 +53,7 @@ final class RacedStepRunner {
     private final LocklessReaderCheck readerCheck;
     private final boolean presetHasRaces;
 
-    /**
-     * Whether racing loads are tried. A load only sets the access flag, so it matters only if the search lets the
-     * kernel clear that flag (aging).
-     */
+    /** Whether racing loads are tried. A load only sets the access flag, so they are tried only with aging. */
     private final boolean triesLoads;
 
     RacedStepRunner(PairSearchParts search, PairStepJudge judge) {

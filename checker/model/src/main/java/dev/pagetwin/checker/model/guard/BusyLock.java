@@ -7,8 +7,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Simulates another CPU that holds a lock, so that a trylock fails in the <em>design</em>, the code under test. A
- * {@link LockRace} says which trylock within one step of the test is to fail: the first, the second and so on. That
- * lock then stays busy until the design has waited for it, or has tried it many times.
+ * {@link LockRace} says which trylock within one step of the test is to fail: the first, the second and so on. Only
+ * trylocks of a lock that another CPU could hold are counted. The lock then stays busy until the design has waited for
+ * it, or has tried it many times.
  */
 public final class BusyLock {
     /** Tests choose the failing trylock by its number, from 1 up to this limit. Few steps have more trylocks. */

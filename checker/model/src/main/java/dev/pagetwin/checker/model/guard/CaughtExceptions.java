@@ -17,7 +17,8 @@ public final class CaughtExceptions {
      * failure must call this first.
      *
      * @throws Unsupported if the design has met a limit of pagetwin
-     * @throws OutOfMemoryError if the heap is full, since pagetwin itself may have filled it
+     * @throws OutOfMemoryError unless the code under test asked for one huge allocation: pagetwin may have filled the
+     *     heap
      */
     public static Throwable findRealFailure(Throwable e) {
         // The HangDetector aborts an endless loop by making it throw. If it has done so, its reason is the real

@@ -8,7 +8,7 @@ import dev.pagetwin.spec.refinement.DesignPromise;
 public final class CrashRule {
     private CrashRule() {}
 
-    /** The name of the rule that the design has broken by this exception. The types of its causes count too. */
+    /** The name of the rule that the design has broken by this exception. Causes count too, except a RepError. */
     public static String nameFor(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {

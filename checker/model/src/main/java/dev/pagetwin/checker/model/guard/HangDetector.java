@@ -21,7 +21,7 @@ public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
     private static final long MAX_BUDGET = 200_000_000;
 
-    /** A step may visit each granule (the 16 bytes that share a tag) of each page. */
+    /** A step may visit each granule (the bytes that share a tag) of each page. */
     private static final int BUDGET_PER_GRANULE = 32;
 
     /** A step may also run two nested loops over all pages. */

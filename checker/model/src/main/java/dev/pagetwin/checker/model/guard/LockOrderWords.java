@@ -33,8 +33,8 @@ public final class LockOrderWords {
     /**
      * Appends the orders to a design's own words. They are sorted, so it does not matter which was seen first.
      *
-     * @param ids gives a lock's id, from 0 to 2^62. {@link #load} must be able to find the lock by that id. If a lock's
-     *     id is null, all orders with that lock are left out
+     * @param ids gives a lock's id, from 0 to 2^62 - 1. {@link #load} must be able to find the lock by that id. If a
+     *     lock's id is null, all orders with that lock are left out
      */
     public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
         Set<long[]> sorted = new TreeSet<>(Arrays::compare);

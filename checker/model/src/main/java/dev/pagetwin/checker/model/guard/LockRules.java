@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>A hook (a method of the design that the kernel calls) returns with no lock held.
- *   <li>Locks are always taken in the same order.
+ *   <li>Locks are not taken in orders that could deadlock; see {@link LockOrderGraph}.
  * </ul>
  *
  * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that the design takes a lock
@@ -115,8 +115,8 @@ public final class LockRules {
     /**
      * Notes that a lock is taken.
      *
-     * @param canBlock false for a trylock, which never waits and so cannot deadlock
-     * @throws Violation if earlier hooks have taken the locks in the opposite order
+     * @param canBlock false if no order is to be checked or recorded, as for a trylock, which cannot deadlock
+     * @throws Violation if this order and earlier ones form a cycle that could deadlock
      */
     public void acquire(LockAcquisition next, boolean canBlock) {
         // Taking a lock that is held already records no order.
@@ -212,9 +212,9 @@ public final class LockRules {
     }
 
     /**
-     * Called when a hook returns.
+     * Called when a hook or a step returns.
      *
-     * @throws Violation if it still holds a lock
+     * @throws Violation if a lock is still held
      */
     public void requireNoneHeld() {
         if (!held.isEmpty()) {

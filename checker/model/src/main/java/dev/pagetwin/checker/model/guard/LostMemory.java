@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.guard;
 
-/** The cause of an exception with which a design's allocator reports memory that nothing refers to. */
+/** The cause of the exception that reports a leak in a C design: a heap block that is unreachable and not freed. */
 public final class LostMemory extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link #watch} runs the test on a thread of its own.
- *   <li>Each thread of the test calls {@link #beginStep} before each step. Booting the model counts as a step too.
+ *   <li>A {@code LiveRun} calls {@link #beginStep} before each step, and a {@code Twin} before it boots a design. A
+ *       thread that has never called it is not watched.
  *   <li>Twice a second, the caller of {@link #watch} samples the stacks of those threads. If a thread has stayed in the
  *       same step and in the same method of the implementation for {@link #MAX_SECONDS}, the test is given up.
  * </ol>

@@ -34,7 +34,7 @@ final class BugReplayPlanner {
         });
     }
 
-    /** Frees everything but the first process, and takes the steps again. In most, the first trylock fails. */
+    /** Frees everything but one process, and takes the steps again. In most steps, the first trylock fails. */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
         MmId survivor = run.machine().alive(first) ? first : null;

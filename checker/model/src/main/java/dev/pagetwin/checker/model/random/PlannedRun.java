@@ -45,7 +45,7 @@ public record PlannedRun(
     /**
      * Boots the twin for this run.
      *
-     * @throws BadInput if the design throws while it boots
+     * @throws BadInput if a user's Java design throws while it boots
      */
     public Twin boot(RunObserver observer) {
         return new Twin(preset.bounds(), design, compare, observer);
@@ -55,7 +55,7 @@ public record PlannedRun(
      * Lets the script take its steps in {@code run}, and returns null if they pass. A failing run is replayed from boot
      * with more checks, to find the first wrong step. The replay's failure is then returned.
      *
-     * @throws Unsupported if a user's design fails in the run, but passes the replay
+     * @throws Unsupported if a user's Java design fails in the run, but passes the replay
      */
     public RandomSearch.@Nullable FailingRun execute(LiveRun run) {
         // To save time, the invariants are not checked while the design is in the same state as the specification.

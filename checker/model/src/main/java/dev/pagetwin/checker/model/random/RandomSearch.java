@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * spent. A run is one sequence of steps from boot. The specification and the <em>design</em> (the implementation under
  * test) take these steps in lockstep. Each run has a <em>preset</em>: a machine size with a set of allowed operations.
  *
- * <p>The search first replays the counterexamples of the seeded (deliberately planted) bugs. It then hands the
+ * <p>The search first replays the counterexamples of the seeded (known) bugs. It then hands the
  * remaining runs to threads or cluster workers in batches. With a step limit, the outcome does not depend on the number
  * or speed of the workers: results are counted in the order of the runs, and batches run in parallel only if the step
  * budget is sure to cover them all.
@@ -98,8 +98,8 @@ public final class RandomSearch {
      * bugs count neither towards the step limit nor towards the coverage.
      *
      * @param wanted may be called by any thread
-     * @throws BadInput if the design throws while it boots
-     * @throws Unsupported if the failure of a user's design does not repeat
+     * @throws BadInput if a user's Java design throws while it boots
+     * @throws Unsupported if the failure of a user's Java design does not repeat
      */
     public @Nullable FailingRun run(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         FailingRun failedReplay = replaySeededBugs(seed, limit, progress, wanted);

@@ -39,7 +39,7 @@ public final class RunSchedule {
     /** The short runs that are mutants. */
     private static final EveryNth MUTANTS = EveryNth.lastOfEvery(4);
 
-    /** The step limit of most short runs. A run that begins with given steps, such as a replay, gets this many more. */
+    /** The step limit of most short runs. A run with given steps, such as a replay, may add this many to them. */
     static final int MAX_SHORT_STEPS = 600;
 
     /** The step limit of a stress run or an exhaustive run. */

@@ -45,7 +45,7 @@ final class RunStart {
     }
 
     /**
-     * Makes a start from the steps that expose each seeded (deliberately planted) bug. A bug is left out if the design
+     * Makes a start from the steps that expose each seeded (known) bug. A bug is left out if the design
      * (the implementation under test) does not support its machine.
      *
      * <p>A design may have its own settings for when tags are saved and zeroed, and a bug's preset is then adapted to

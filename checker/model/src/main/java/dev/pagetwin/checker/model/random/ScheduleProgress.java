@@ -11,7 +11,7 @@ import java.util.List;
  * replayed". Reports print these phrases. A search has four kinds of run:
  *
  * <ul>
- *   <li>a <em>replay</em> repeats the steps that expose a seeded (deliberately planted) bug;
+ *   <li>a <em>replay</em> repeats the steps that expose a seeded (known) bug;
  *   <li>a <em>stress run</em> uses a machine of realistic size. One pass through a list of these is a <em>lap</em>;
  *   <li>an <em>exhaustive run</em> tries every case of one kind, such as each allocation that can fail;
  *   <li>a <em>short run</em> uses a small machine. Some short runs are <em>sweeps</em>, which begin with a folio whose

@@ -23,7 +23,7 @@ import java.util.function.Function;
  *   <li>An {@link ActivityRun} does random whole activities, such as a swap-out or a migration.
  *   <li>A <em>fresh</em> run takes random steps from boot.
  *   <li>A <em>continued</em> run combines prepared steps with random ones. The prepared steps either expose a seeded
- *       (deliberately planted) bug, or build a {@link PartialFolio}: a large folio that lacks one page.
+ *       (known) bug, or build a {@link PartialFolio}: a large folio that lacks one page.
  *   <li>A <em>sweep</em> is a {@link CleanFolioRun}. It makes fixed system calls, and tries a racing hardware access at
  *       each PTE write. The sweeps take the places of the first continued runs.
  * </ul>

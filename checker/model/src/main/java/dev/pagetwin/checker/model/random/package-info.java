@@ -1,2 +1,2 @@
-/** Seeded random test generation and coverage measurement. */
+/** Plans and executes the runs of a seeded random search. */
 package dev.pagetwin.checker.model.random;

@@ -20,8 +20,8 @@ import java.util.Map;
  * differ, the broken properties, and a description of the machine. A counterexample ({@code cex}) is a stored failing
  * run, and its {@link Divergence} describes the failure.
  *
- * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the PTE writes and TLB flushes of
- * a step. {@link Monitors} has the code that checks the hardware rules.
+ * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the events in a step, such as
+ * PTE writes and TLB flushes. {@link Monitors} has the code that checks the hardware rules.
  */
 public final class CexFacts {
     private CexFacts() {}

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>the steps ({@link StepsText}), the invariants and rules that the last step breaks, and the fields in which the
  *       implementation then differs from the specification;
  *   <li>the changes of each page, PTE, swap slot and so on, step by step ({@link ObjectTimelines});
- *   <li>for each broken hardware rule (a rule about PTE writes and TLB flushes), why it matters;
+ *   <li>for each broken hardware rule (a rule about events such as PTE writes and TLB flushes), why it matters;
  *   <li>the name of the implementation, and the size of the machine.
  * </ol>
  *

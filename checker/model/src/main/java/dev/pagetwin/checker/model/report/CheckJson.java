@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The output of {@code check --json}: a {@link CheckReport}, rearranged for JSON. The components of this record and of
  * its nested records become the JSON keys.
  *
- * @param because the last line of the text report, with the reason for the verdict
+ * @param because the verdict and its reason, without regard to any baseline
  * @param design the name of the implementation that was checked
  * @param limit how long the check was allowed to run, in words
  * @param inventory a line for each part of the check, which says what that part has covered
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param races for each activity that spans several steps, such as writeback, how often each operation ran during it
  * @param counterexamples the results of replaying the stored failing runs, with which a check begins
  * @param neverReached the operations and properties that the check should have reached and did not
- * @param divergence the failure, or null if there is none
+ * @param divergence the failure of the random tests or the test suite, or null
  * @param timing the measured times, which are the only part that varies between two runs with the same seed and steps
  */
 public record CheckJson(
@@ -127,7 +127,7 @@ public record CheckJson(
      * The results of replaying the stored counterexample files.
      *
      * @param held the number of files that gave the expected result
-     * @param findings a line for each of the other files
+     * @param findings a line for each of the other files, except for the replays that the random search has run
      * @param bugsCaught for each deliberately planted bug, whether a file has reproduced it
      * @param skippedFiles the number of skipped files for each reason; absent unless the user has chosen the design
      */

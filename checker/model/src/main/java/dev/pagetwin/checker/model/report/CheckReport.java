@@ -25,11 +25,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin check}. That command replays the counterexamples that are shipped with the checker,
+ * The outcome of {@code pagetwin check}. That command replays counterexamples, pagetwin's own or the user's,
  * and then runs random tests. This record derives the verdict. {@link CheckText} and {@link CheckJson} format it.
  *
  * <p>The check tests either the reference implementation, or another that the user has chosen (a <em>design</em>).
- * With a chosen design, each replay must pass. With the reference, each replay plants its bug first, and must fail.
+ * With a chosen design, each replay must pass. Otherwise a file that names a seeded (deliberately planted) bug must
+ * reproduce it, and any other file must pass.
  *
  * <p>A check without a failure passes only if it has no <em>gaps</em>: things that it should have covered and did not,
  * such as an operation that never ran.
@@ -42,7 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param suiteText a line about the reference implementation's own test suite; null if the suite did not run
  * @param core the exhaustive searches of the cores, which are small specifications of one subsystem each
  * @param presets the numbers of steps and runs in each preset (a machine size with a set of enabled operations)
- * @param failure the failure that has ended the random tests, or null
+ * @param failure the failure that has ended the random tests or the test suite, or null
  * @param nanos the elapsed time
  * @param untested further gaps, such as changed lines of a patch that never ran
  */
@@ -65,7 +66,7 @@ public record CheckReport(
     /** The maximum number of names in a message. */
     private static final int MAX_NAMES_IN_MESSAGE = 8;
 
-    /** A failure of the random tests. {@code file} holds the counterexample, which has been shrunk. */
+    /** A failure of the random tests or the test suite. {@code file} holds the shrunk counterexample. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
     // ---- the verdict
@@ -183,7 +184,7 @@ public record CheckReport(
         return new UnreachedCoverage(presets, coverage, checksChosenDesign());
     }
 
-    // ---- properties: the invariants, and the rules about PTE writes and TLB flushes
+    // ---- properties: the invariants, and the rules about events such as PTE writes and TLB flushes
 
     static Stream<String> propertyNames() {
         return Stream.concat(
@@ -222,7 +223,7 @@ public record CheckReport(
 
     /**
      * Maps the label of each part of the check to a line about what it has covered, for --verbose, JSON and HTML. After
-     * a failure of the random tests, only the replays are listed.
+     * a {@link #failure}, only the replays are listed.
      */
     public Map<String, String> coverageByPart() {
         Map<String, String> parts = new LinkedHashMap<>();
@@ -251,7 +252,7 @@ public record CheckReport(
 
     /**
      * The check as a list of test results. There is one for each preset that did not fail, and one for each search of a
-     * core. Unless a random run has failed, a last result says whether there are gaps.
+     * core. Unless there is a {@link #failure}, a last result says whether there are gaps.
      */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();

@@ -29,7 +29,7 @@ public final class CheckText {
         this.report = report;
     }
 
-    /** The lines that say what was tested and what was not. After a failure they say only what was tested before it. */
+    /** The lines that say what was tested and what was not. After a {@link CheckReport.Failure}, only the former. */
     public static ScopeSummary scope(CheckReport report) {
         ScopeSummary scope = new ScopeSummary(describeTested(report));
         if (report.failure() != null) {

@@ -18,8 +18,7 @@ public final class CheckoutPaths {
     /** The source files of the architecture code that a built-in design runs. */
     public static List<String> archSourceFiles(Design design, Bounds bounds) {
         Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
-        // Boot a kernel to learn which classes it uses. A nested class is in the file of its top-level class (nest
-        // host).
+        // Boot a kernel to learn which classes it uses. A nested class is in the file of its nest host.
         design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
         return classes.stream().map(CheckoutPaths::sourceOf).toList();
     }

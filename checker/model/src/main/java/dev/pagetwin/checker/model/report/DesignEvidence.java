@@ -37,7 +37,7 @@ final class DesignEvidence {
     /** The names of the services that write a PTE. */
     private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
 
-    /** The names of the services that write page flags. */
+    /** The names of the services that write page flags, or take or release a block of tag storage. */
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
     /** The most field writes that are listed. The steps further down in the report list more. */
@@ -126,7 +126,7 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** If the failing step breaks a monitor (a rule about PTE writes and TLB flushes), the call that breaks it. */
+    /** If the failing step breaks a monitor (a rule about a step's hardware events), the call that breaks it. */
     private Optional<String> findCallThatBreaksMonitor() {
         Monitor monitor = Monitors.ALL.stream()
                 .filter(candidate -> failure.broken().contains(candidate.name()))

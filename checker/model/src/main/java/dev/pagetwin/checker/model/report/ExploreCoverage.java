@@ -51,7 +51,7 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
         return sumOverPresets(ExplorationResult::coverageCounts);
     }
 
-    /** Applies {@code names} to each preset, and returns the intersection of the lists. */
+    /** Applies {@code names} to each preset's result, and returns the intersection of the lists. */
     List<String> commonToAllPresets(Function<ExplorationResult, List<String>> names) {
         List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
         rows.forEach(row -> common.retainAll(names.apply(row)));

@@ -17,13 +17,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * and of its nested records become the JSON keys. The command searches all states of some <em>presets</em>. A preset is
  * a machine size with a set of enabled operations.
  *
- * @param because the last line of the text report, with the reason for the verdict
+ * @param because the verdict and its reason, without regard to any baseline
  * @param subject what was explored
  * @param left the presets that were not explored because of an interrupt
  * @param neverReached the operations, preconditions of invariants, and races that occurred in no preset
  * @param rejectionsNeverGiven the specification's reasons for refusing an operation that occurred in no preset
  * @param coverageCounts how often each precondition, race and rejection occurred; counts of 0 are left out
- * @param divergence the failure, or null if there is none
+ * @param divergence the counterexample of a failure, or null
  * @param file the file of that failure, or null
  * @param timing the measurements, which are the only part that varies between two runs
  */
@@ -75,8 +75,8 @@ record ExploreJson(
      * The search of one preset; see {@link ExplorationResult}.
      *
      * @param exhausted whether every reachable state was visited
-     * @param transitions the number of steps that were tried from the visited states
-     * @param together for a preset that combines features, such as {@code swap+fork}, the number of states in which all
+     * @param transitions the number of steps that were taken from the visited states
+     * @param together for a preset made of features, such as {@code swap+fork}, the number of states in which all
      *     of them act on the same page; null for other presets
      * @param levels the number of new states at each depth
      * @param stuck the number of states in which no operation changes anything
@@ -154,7 +154,7 @@ record ExploreJson(
         }
     }
 
-    /** The speed of one preset's search. {@code bytes} is its peak use of memory. */
+    /** The speed of one preset's search. {@code bytes} is the peak size of the engine's tables and queue. */
     record PresetTiming(double seconds, long statesPerSecond, long transitionsPerSecond, long bytes) {
         static PresetTiming of(ExplorationResult row) {
             return new PresetTiming(

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param subject what was explored, in words
  * @param requiresEveryOperation whether an enabled operation that never runs counts as a gap
  * @param searches the search of each preset, in order; only the last one can have failed
- * @param counterexample a shortest counterexample, or null
+ * @param counterexample the counterexample of that failure, or null
  * @param cexFileName the file of that counterexample, or null
  * @param presetsNotSearched the presets that were not explored because of an interrupt
  * @param untested further gaps, which concern no single preset
@@ -147,7 +147,7 @@ public record ExploreReport(
             String length = Phrases.count(counterexample.steps().size(), "step");
             return preset + " in " + length + ", " + counterexample.divergence().brief() + seeFile;
         }
-        // There is no counterexample if the specification has broken its own invariant.
+        // A search of the specification alone has no counterexample, and ExploreTable passes none.
         List<Op> steps = failed.failingSteps();
         return preset + " in " + Phrases.count(steps == null ? 0 : steps.size(), "step") + seeFile;
     }
@@ -223,7 +223,7 @@ public record ExploreReport(
 
     /**
      * The names of the broken monitors that do not fail a run, but ask a person to review the design. A monitor is a
-     * rule about the PTE writes and TLB flushes of a step.
+     * rule about the hardware events of a step, such as PTE writes and TLB flushes.
      */
     public List<String> monitorsForReview() {
         return searches.stream()

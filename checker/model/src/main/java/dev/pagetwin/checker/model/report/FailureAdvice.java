@@ -121,7 +121,7 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** A line that says where the run has thrown, or was stopped in an endless loop. Empty if it did neither. */
+    /** A line that says where the run has thrown, or was stopped in an endless loop. Empty if no place is known. */
     private static List<String> thrownAt(Divergence divergence) {
         ThrowSites.ThrowSite place = CrashPlace.findThrowSite(divergence);
         if (place == null) {

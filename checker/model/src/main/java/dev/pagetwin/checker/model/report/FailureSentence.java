@@ -22,9 +22,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". Every
- * report of a failure begins with this sentence. It names only processes, calls and stores that occur in the steps of
- * the counterexample.
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". The
+ * report of a counterexample begins with this sentence. It names only processes, calls and stores that occur in the
+ * steps of the counterexample.
  */
 public final class FailureSentence {
     /** Tags, as a counterexample file has them: one hexadecimal digit for each granule. */

@@ -265,7 +265,7 @@ public final class HookText {
 
     /**
      * Shortens the loops in a list of calls. Calls count as rounds of one loop if they come from the same source lines.
-     * Of 16 rounds, the first and the last are shown, and up to two more that concern the failure.
+     * Of a long loop's rounds, the first and the last are shown, and up to two more that concern the failure.
      */
     private static final class LoopAbridger {
         private static final int MAX_ROUNDS_SHOWN = 4;

@@ -33,7 +33,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
      * The result for one bug.
      *
      * @param search the result of the search; its counterexample is null if the bug was not found
-     * @param fileStatus remarks about the bug's counterexample file; empty if the user has not asked for files
+     * @param fileStatus remarks about the bug's counterexample file; empty unless it was found and a file was requested
      * @param nanos the time spent searching and shrinking
      */
     public record Row(SeededBugSearch.SearchedBug search, String fileStatus, long nanos) {}
@@ -133,7 +133,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
     /**
      * The result for one bug.
      *
-     * @param breaks the invariant or rule that the bug must break
+     * @param breaks the invariant or rule that the bug must break, or {@code Agreement} if any failure counts
      * @param preset the name of the machine configuration in which a search finds the bug
      * @param steps the number of random steps that were run
      * @param shortest the length of the shortest known counterexample

@@ -41,7 +41,7 @@ public final class Locations {
         return new TestResult.Location(file, 1, Sarif.STALE, List.of());
     }
 
-    /** The id of the SARIF rule: the first broken invariant, or else the kind of failure, such as {@code Crash}. */
+    /** The id of the SARIF rule: the first broken property, or else the kind of failure, such as {@code Crash}. */
     private static String rule(Divergence divergence) {
         String failure = divergence.failure().name();
         String kind = failure.charAt(0) + failure.substring(1).toLowerCase(Locale.ROOT);

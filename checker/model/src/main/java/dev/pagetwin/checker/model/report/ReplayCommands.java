@@ -72,8 +72,9 @@ public final class ReplayCommands {
     }
 
     /**
-     * Searches upwards from pagetwin's directory for the {@link #LAUNCHER}, and returns its quoted path. The bare
-     * command {@code pagetwin} is only a fallback, because it may be missing from the PATH, or may be another build.
+     * Searches for the {@link #LAUNCHER} upwards from {@code pagetwin.root}, or else from the working directory, and
+     * returns its quoted path. The bare command {@code pagetwin} is only a fallback, because it may be missing from the
+     * PATH, or may be another build.
      */
     private static String launcher() {
         Path start = Path.of(System.getProperty("pagetwin.root", "")).toAbsolutePath();

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The results of replaying the committed counterexamples, with which a check begins.
+ * The results of replaying counterexamples, pagetwin's own or the user's, with which a check begins.
  *
  * @param filesReplayed the number of files that were replayed
  * @param filesAsExpected the number of those that gave the expected result

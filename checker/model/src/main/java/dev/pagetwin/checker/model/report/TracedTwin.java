@@ -123,7 +123,7 @@ final class TracedTwin {
                 .toList();
     }
 
-    /** Runs code that calls the design. Returns null if it throws, so that the failure's report can still be made. */
+    /** Runs code that calls the design. Returns null if the design makes it throw, so that a report is still made. */
     <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
         // If the design loops for ever, the hang detector makes it throw. The limit depends on the machine's size.
         HangDetector.resetBudget(geometry);

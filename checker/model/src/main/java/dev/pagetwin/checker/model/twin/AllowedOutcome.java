@@ -30,7 +30,8 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param designChoseOtherResult whether the design has chosen another result than the specification
+ * @param designChoseOtherResult whether the design has chosen another result than the specification. Always false if a
+ *     racing access has set a young or dirty bit
  * @param lostDirtyBit whether the implementation lacks a dirty bit that the other CPU's store has set in {@code
  *     outcome}. The step then fails
  */

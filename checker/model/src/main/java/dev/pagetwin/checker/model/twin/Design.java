@@ -73,8 +73,8 @@ public interface Design {
     }
 
     /**
-     * Narrower than {@link #hasOnlyArchHooks}: whether the design's hooks only store the tags of swapped-out pages, and
-     * have nothing to do with page tables.
+     * Narrower than {@link #hasOnlyArchHooks}: whether the design has no hooks for page tables or for dynamic tag
+     * storage. Its main job is then to store the tags of swapped-out pages.
      */
     default boolean onlyStoresSwapTags() {
         return false;

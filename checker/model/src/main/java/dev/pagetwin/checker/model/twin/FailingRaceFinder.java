@@ -41,8 +41,8 @@ public final class FailingRaceFinder {
     }
 
     /**
-     * Returns the step combined with a race that makes it fail. If there is no such race, or if the step already fails
-     * alone, returns the step unchanged.
+     * Returns the step combined with a race that makes it fail. If there is no such race, or if the step alone already
+     * throws, breaks a monitor or has another result than the specification's, returns the step unchanged.
      *
      * @param earlier the steps from boot, which have passed
      * @param before the state after the earlier steps

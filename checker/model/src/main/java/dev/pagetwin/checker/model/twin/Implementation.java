@@ -187,8 +187,8 @@ public final class Implementation {
     }
 
     /**
-     * Like {@link #readStateAndAccounting}, but each allocated page has the tags that it really has, even where a
-     * difference would be tolerated. The tags of free frames are left out.
+     * Like {@link #readStateAndAccounting}, but does not hide that a page from swap has got its tags early or late.
+     * The tags of free frames are left out.
      */
     ObservedState readStateWithActualTags(Machine spec) {
         if (matchesExactly(spec)) {
@@ -201,7 +201,7 @@ public final class Implementation {
     // ---- comparing the state with the specification's
 
     /**
-     * A fast comparison that does not build the implementation's state. True proves that the states are equal. False
+     * A fast comparison that does not build the implementation's state. True proves that the states agree. False
      * proves nothing, because the difference may be a tolerated one.
      */
     boolean matchesExactly(Machine spec) {
@@ -211,7 +211,7 @@ public final class Implementation {
 
     /**
      * A cheaper comparison, only of the memory that is reserved for tags on demand (dynamic tag storage): which pages
-     * have storage, and how many pages use each block.
+     * have storage, and how many pages use each block. Also false if saved tags or a block have leaked.
      */
     boolean matchesTagStorage(Machine spec) {
         updateExpectedCounts(spec);
@@ -287,7 +287,7 @@ public final class Implementation {
     }
 
     /**
-     * How many allocations the design has tried in the last step. Call this only after a step that saves tags: other
+     * How many allocations the design has tried in the last step. Meaningful only after a step that saves tags: other
      * steps need not reset the count.
      */
     public int allocationsOfLastStep() {

@@ -19,15 +19,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A run in progress. The caller (a random test, a script or a replay) chooses steps and passes them to {@link #take},
- * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller passes
- * the run to {@code cleanup.Cleanup}, whose steps read all memory back and free it. A run is over at its first failure
- * or at its step limit, and then ignores further steps.
+ * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller may
+ * pass the run to {@code cleanup.Cleanup}, whose steps read all memory back and free it. A run is over at its first
+ * failure or at its step limit, and then ignores further steps.
  *
  * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
  * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
  *
- * <p>Before the first step, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some
- * settings save time by skipping checks, which {@link #checkState} makes up for.
+ * <p>Before any step, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some settings
+ * save time by skipping checks. {@link #checkState} makes the skipped checks of the state, but only on the current one.
  */
 public final class LiveRun {
     private final Twin twin;

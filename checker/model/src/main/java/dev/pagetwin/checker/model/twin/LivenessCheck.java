@@ -37,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Search for a way to an idle machine, using only the {@link Finishing} steps, which continue work in progress.
  *       If there is no way, a call is deadlocked or retries forever.
  *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If no step is left, or the previous step
- *       has freed nothing, stop: whatever is still allocated has leaked.
+ *       has made no progress, stop: whatever is still allocated has leaked.
  * </ol>
  *
  * <p>Any problem, even a leak or an exception, is returned as a {@link Stall}. The result depends only on the state.

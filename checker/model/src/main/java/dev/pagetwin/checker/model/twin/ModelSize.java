@@ -16,7 +16,7 @@ public final class ModelSize {
     /** A comparison of so many entries costs about as much as a step that changes a whole contpte block. */
     private static final int ENTRIES_PER_BATCHED_STEP = 64;
 
-    /** A replay of up to so many steps compares the states after each. Only stress runs are longer. */
+    /** A replay of up to so many steps compares the states after each. */
     private static final int SHORT_REPLAY = 700;
 
     private ModelSize() {}

@@ -25,8 +25,8 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *   <li>It runs a step with {@link #runAndCheckEvents}. That checks the result, and the <em>monitors</em>: the rules
  *       about the step's hardware events, such as PTE writes and TLB flushes.
  *   <li>It checks the new state, for example with {@link #passesTolerantCheck}.
- *   <li>If a check has failed, it calls {@link #judgeLastStep}, where the {@code StepChecker} decides whether the step
- *       is really wrong, and describes the failure.
+ *   <li>If a check has failed, it lets the {@code StepChecker} decide whether the step is really wrong, and describe
+ *       the failure. It either runs the step again, or calls {@link #judgeLastStep}.
  * </ol>
  *
  * <p>If the <em>design</em> (the code under test) throws, the check fails, and the exception is kept for {@code
@@ -130,8 +130,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the implementation rejects the operation for the expected reason. The caller checks that the state is
-     * unchanged, and may do so once for many rejections.
+     * Whether the implementation rejects the operation for the expected reason. Does not check that the state is
+     * unchanged.
      */
     public boolean isRejected(Op op, Rejection expected) {
         try {
@@ -210,7 +210,7 @@ public final class QuickChecks {
         return impl.readState(spec).equals(spec) && impl.readAccounting(spec).equals(impl.expectedAccounting(spec));
     }
 
-    /** Like {@link #passesTolerantCheck}, but permits no difference at all. */
+    /** Like {@link #passesTolerantCheck}, but makes only the fast comparison, {@link Implementation#matchesExactly}. */
     public boolean passesExactCheck(Machine spec) {
         try {
             return impl.matchesExactly(spec) && passesSelfChecks(spec);

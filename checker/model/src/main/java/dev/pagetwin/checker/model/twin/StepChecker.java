@@ -43,7 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@code STATE}: any difference fails, except those that {@link Implementation} hides as tolerated.
  *   <li>{@code REFINEMENT}: the design may make legal choices, and only other differences fail.
- *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish.
+ *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish, and teardown must
+ *       free all memory.
  *   <li>{@code RESULTS}: only what the steps return is compared.
  * </ul>
  */
@@ -217,7 +218,7 @@ public final class StepChecker {
     }
 
     private boolean hasCorrectMappingsAndCounts(Machine specAfter, ObservedState implAfter) {
-        // No legal choice changes a mapping.
+        // No legal choice changes which page a PTE maps.
         boolean differsOnlyByLegalChoices = Refinement.promiseBrokenByState(specAfter, implAfter.machine()) == null;
         return differsOnlyByLegalChoices && implAfter.accounting().equals(impl.expectedAccounting(implAfter.machine()));
     }

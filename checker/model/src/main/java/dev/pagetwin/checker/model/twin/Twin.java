@@ -27,8 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The part of the implementation that manages memory tags is a {@link Design}, which may be a user's code. A design
  * has some freedom: for example, it may restore a page's tags earlier than the specification does. That is no failure.
- * Unless the comparison is strict, the specification copies the restored tags into its own state, and both sides go on
- * from there.
+ * If the {@link Compare} mode permits such choices, the specification copies the restored tags into its own state, and
+ * both sides go on from there.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
@@ -94,7 +94,7 @@ public final class Twin {
     }
 
     /**
-     * Boots a design. A hang or crash of pagetwin's own implementation becomes an {@link UnshrunkFailure}, because
+     * Boots a design. Any hang, and a crash of pagetwin's own implementation, become an {@link UnshrunkFailure}:
      * there are no steps to shrink. Other exceptions are left to the caller.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
@@ -251,8 +251,8 @@ public final class Twin {
     /**
      * Records the next step, and returns the operation to run, which normally is {@code op} itself.
      *
-     * <p>A {@link Raced} step includes something that another CPU does meanwhile. If the step was recorded with another
-     * design, that race may be impossible now. The step then runs without it.
+     * <p>A {@link Raced} step includes something that another CPU does meanwhile. If that race is impossible now, or
+     * cannot be checked, the step runs without it.
      */
     private Op recordStep(Op op) {
         if (divergence != null) {

@@ -40,8 +40,8 @@ public final class UnshrunkFailure extends RuntimeException {
     }
 
     /**
-     * A crash during boot. A counterexample needs at least one step. Any first step would fail, so an mmap serves as a
-     * placeholder.
+     * A crash or hang during boot. A counterexample needs at least one step. Any first step would fail, so an mmap
+     * serves as a placeholder.
      */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
         List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), /* len= */ 1, Prot.RW, /* mte= */ false));

@@ -18,7 +18,7 @@ public sealed interface RunEvidence extends ModelEvidence {
     record Diverged(String test, String message) implements RunEvidence {}
 
     /**
-     * A failure that is already known, and so does not stop the search. Either the user's file of accepted failures
+     * A failure that is already known, and so does not fail the run. Either the user's file of accepted failures
      * ({@code --baseline}) lists it, or it also occurs without the user's patch. The message is the failure's
      * signature, the line of text that identifies it across runs.
      */

@@ -41,7 +41,7 @@ class FaultHandler {
         MAPPED,
         /** The page was migrated. The next access may fault again. */
         MOVED,
-        /** The fault failed with a signal or out of memory. */
+        /** The fault could neither get tag storage nor migrate the page, and raises a signal. */
         SIGNAL
     }
 

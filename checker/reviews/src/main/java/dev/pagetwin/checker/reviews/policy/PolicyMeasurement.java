@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param idleFraction the fraction of tag storage holding neither tags nor data
  * @param unavailableFraction the fraction of tag storage that was idle and unavailable for data
  * @param dataFraction the fraction of tag storage holding data
- * @param migratedPages pages migrated to free or obtain tag storage
+ * @param migratedPages pages migrated to free or obtain tag storage, or out of it for a long-term pin
  * @param taggedPages pages allocated in a PROT_MTE VMA, or present when their VMA became PROT_MTE
  * @param taggedAllocations allocations for PROT_MTE VMAs
  * @param failedTaggedAllocations how many of the tagged allocations failed

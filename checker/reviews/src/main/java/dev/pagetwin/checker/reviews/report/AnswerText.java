@@ -42,7 +42,7 @@ public final class AnswerText {
 
     /**
      * A footnote that says which answers are about the fixed series. A search stops at the first bug, so some questions
-     * are checked on the series with its known bugs fixed. Empty if all answers are about the series as posted.
+     * are checked on the series with its known bugs fixed. Empty if no question needs the fixed series.
      *
      * @param pass the word by which the report shows a passing answer
      */

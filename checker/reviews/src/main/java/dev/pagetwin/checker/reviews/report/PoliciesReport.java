@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * run passes if the implementation has matched the specification throughout. The tables show only the runs that pass.
  */
 public record PoliciesReport(PolicyComparison comparison) {
-    /** The overall result, ignoring policies that are expected to violate the specification. */
+    /** The overall result. A failure does not count if its policy is expected to violate the specification. */
     public Verdict verdict() {
         boolean interrupted = !comparison.isComplete();
         boolean foundBug = !comparison.passed();

@@ -55,7 +55,7 @@ public record ReviewReport(
         return String.join("; ", parts);
     }
 
-    /** Says how many of one design's answers have a counterexample, as in "NAME fails 3 of 13 questions". */
+    /** Counts the failing answers, as in "NAME fails 3 of 13 questions". NAME is the design of the first answer. */
     private static String failureSummary(List<Answer> answers) {
         long failures = answers.stream().filter(Answer::foundBug).count();
         return String.format(

@@ -25,7 +25,7 @@ final class ReviewVerdicts {
         return of(foundBug, complete);
     }
 
-    /** The verdict of one search. */
+    /** The verdict of one search or replay. */
     static Verdict ofAnswer(Answer answer) {
         return of(answer.foundBug(), answer.isComplete());
     }

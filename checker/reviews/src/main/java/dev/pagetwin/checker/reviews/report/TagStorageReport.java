@@ -31,7 +31,7 @@ import java.util.List;
  * @param interrupted whether the review was stopped before its end
  */
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
-    /** PASS if every formula reserves exactly the blocks needed, and every way to handle the race passes. */
+    /** PASS if the review has finished, every formula is exact, and every way to handle the race passes. */
     public Verdict verdict() {
         boolean foundBug = !isEveryReservationExact()
                 || race.stream().anyMatch(row -> row.answer().foundBug());

@@ -13,8 +13,8 @@ import java.util.Arrays;
  *       size class, and bits 8 and up the object's number.
  * </ul>
  *
- * <p>If compression would save no space, the <em>raw</em> (uncompressed) tags are stored instead, in a slab of their
- * own. So a page never costs more than its raw tags plus the index value.
+ * <p>If the encoding fits no size class smaller than the <em>raw</em> (uncompressed) tags, these are stored instead, in
+ * a slab of their own. So a page never costs more than its raw tags plus the index value.
  */
 public final class CompressedTagStore implements SavedTagStore {
     /** The object sizes of the slab size classes, in bytes. */

@@ -8,7 +8,7 @@ import java.util.function.LongPredicate;
  *
  * <p>{@link #put}, {@link #getEvenFromFile} and {@link #prefetch} may sleep, so they may allocate and do I/O.
  * {@link #get} runs under the page table lock and {@link #remove} under the swap device lock. Neither may sleep or do
- * I/O, and {@code get} must not allocate.
+ * I/O, and {@code get} must not allocate. A design that saves at unmap calls {@code put} under the page table lock too.
  */
 public interface SavedTagStore {
     /** Saves a copy of the tags, replacing any older ones. On failure, returns false and changes nothing. */

@@ -5,8 +5,9 @@ package dev.pagetwin.impl.arch.mte.store;
  * will spill to the file.
  *
  * <p>Each added key gets the next <em>position</em>, by which it can be removed again. A key that is removed from the
- * middle leaves a gap, so that the other keys keep their positions. Positions only grow, but the keys lie in a ring
- * buffer whose size is a power of two. For example, with 16 elements, position 18 is in element 2.
+ * middle leaves a gap, so that the other keys keep their positions. The keys lie in a ring buffer whose size is a
+ * power of two. For example, with 16 elements, position 18 is in element 2. When the buffer is full, {@link #add}
+ * closes the gaps and renumbers the keys from 0.
  */
 final class SpillQueue {
     private static final long GAP = -1;

@@ -59,7 +59,7 @@ public final class SpillingTagStore implements SavedTagStore {
     /**
      * @param memory the in-memory store
      * @param tagBytes the size of a page's tags, at two tags to a byte
-     * @param limit the number of records that may stay in memory
+     * @param limit the most records that may be in memory only
      */
     public SpillingTagStore(SavedTagStore memory, int tagBytes, int limit) {
         this(memory, tagBytes, limit, new RecordFile(tagBytes));

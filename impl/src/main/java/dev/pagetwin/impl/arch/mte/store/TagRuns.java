@@ -100,8 +100,8 @@ public class TagRuns {
     }
 
     /**
-     * How many of the runs that were found are encoded: all of them. A test overrides this method to lose runs, as a
-     * deliberate bug that the checker must find.
+     * How many of the runs that were found are encoded: all of them. A deliberate bug, which the checker must find,
+     * overrides this method to lose runs.
      */
     protected int runsToEncode(int found) {
         return found;

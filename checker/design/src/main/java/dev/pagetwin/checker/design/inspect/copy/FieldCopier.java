@@ -47,7 +47,8 @@ public final class FieldCopier {
     }
 
     /**
-     * Returns the current values of the fields. Equal states give equal arrays.
+     * Returns the current values of the fields. Equal states give equal arrays, unless a collection's internal
+     * layout is copied and depends on the collection's history.
      *
      * @throws Unsupported if a field holds something that cannot be copied exactly
      */
@@ -73,7 +74,7 @@ public final class FieldCopier {
         return words;
     }
 
-    /** Writes the fields to {@link #out}, and returns how many collections of third-party libraries they hold. */
+    /** Writes the fields to {@link #out}, and returns how many library collections were copied field by field. */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private int writeFields() {
         kryo.reset();

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * entries, and builds a new table from them when reading.
  *
  * <p>An exhaustive search compares saved states by their bytes, so equal tables must give equal bytes. The entries are
- * therefore sorted by an {@link EntryOrder} before they are written.
+ * therefore sorted by an {@link EntryOrder} before they are written, except in a {@code LinkedHashMap}.
  */
 @SuppressWarnings("unchecked") // Kryo hands over each table as an Object
 final class HashTableSerializer extends Serializer<Object> {

@@ -20,8 +20,8 @@ import java.util.Set;
 
 /**
  * The Kryo serializer for the collections of third-party libraries, such as Guava's. {@link ExactKryo} uses it to save
- * and load the state of a design. The internals of these collections are unknown, so they are copied field by field.
- * That needs two precautions:
+ * and load the state of a design. The internals of these collections are unknown, so they are copied field by field
+ * (except those that {@link HashTableSerializer} handles). That needs two precautions:
  *
  * <ul>
  *   <li>A copied hash table keeps each key in its old bucket. The bucket is wrong if the key's copy has another hash
@@ -41,7 +41,7 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
         }
     };
 
-    /** The collections that were written or read since the last {@link #verifyLookups}. */
+    /** The library collections that were written or read since the last {@link #verifyLookups}. */
     private final List<Object> unverified = new ArrayList<>();
 
     /**

@@ -86,7 +86,7 @@ final class PathHashes {
         return new SplittableRandom(MULTIPLIER * parentHash + label).nextLong();
     }
 
-    /** The references of an object. Outside a hash table, their labels are their positions: 0, 1, 2 and so on. */
+    /** The references of an object. Except in an unordered hash table, their labels are their positions: 0, 1, 2... */
     private List<Reference> referencesFrom(Object parent) {
         if (HashTableSerializer.isUnordered(parent.getClass())) {
             return referencesFromHashTable(parent);

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The objects that {@link FieldCopier} must not copy when it saves the state of a design (the implementation under
  * test). All saved states share them. They are the design itself, the kernel's objects that the design calls, static
- * constants, and lambdas without state.
+ * constants, and the stateless lambdas that the design has at boot.
  *
  * <p>When the serialisation library Kryo meets an object for the second time, it writes only the object's number. So
  * to keep Kryo from copying the shared objects, this class tells it that it has already met them.

@@ -31,7 +31,7 @@ public final class DirectReferences {
 
     /**
      * Gives the visitor each object to which {@code object} refers directly, with a label: "key", "value" or "element"
-     * for the contents of a container, and otherwise the name of the field.
+     * for the contents of a container, "array" for a buffer's array, "comparator", or else the name of the field.
      */
     public static void forEach(Object object, BiConsumer<String, @Nullable Object> visitor) {
         if (object instanceof Map<?, ?> map) {
@@ -96,7 +96,7 @@ public final class DirectReferences {
                 .toList();
     }
 
-    /** Whether the object can refer to other objects that {@link #forEach} does not list. */
+    /** Whether the object may refer to other objects that {@link #forEach} does not list. True if in doubt. */
     public static boolean mayHideReferences(Object object) {
         boolean isContainer = object instanceof Map || object instanceof Collection;
         if (!ReflectedClasses.isJdk(object.getClass())) {

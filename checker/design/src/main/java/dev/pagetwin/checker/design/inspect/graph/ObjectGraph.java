@@ -69,8 +69,8 @@ public final class ObjectGraph {
      * Counts, for each place, the objects that are reachable from a field of the design.
      *
      * <p>A design may fill the unused cells of an array or list with a placeholder, and those cells should not count.
-     * A placeholder is typically one shared object, so an object that is in several cells counts only once. A cell with
-     * an empty {@code Optional} or an empty array does not count at all.
+     * A placeholder is typically one shared object, so an object that is in several cells counts only once, unless it
+     * is a number. A cell with an empty {@code Optional} or an empty array does not count at all.
      */
     public static Map<Place, Integer> count(Object design, Field field) {
         Map<Place, Integer> counts = new HashMap<>();

@@ -22,8 +22,9 @@ public final class ObjectHash {
     private ObjectHash() {}
 
     /**
-     * A hash of {@code start} and of all objects that are reachable from it. A reference to {@code design} is not
-     * followed. The hash uses no identity hash codes, but does depend on the order of a hash table's entries.
+     * A hash of {@code start} and of all objects that are reachable from it. The walk stops at {@code design}, and at
+     * the other objects that are {@linkplain ObjectGraph#isOutsideDesignState outside its state}. The hash uses no
+     * identity hash codes, but does depend on the order of a hash table's entries.
      */
     public static long deep(@Nullable Object start, @Nullable Object design) {
         // An array of one element, since the lambda cannot assign a local variable.
@@ -36,7 +37,7 @@ public final class ObjectHash {
 
     /**
      * A hash of the value of a number, a string, an array of primitives or a similar JDK object. Any other object gives
-     * 0, since its state lies in the objects that it refers to. {@link #deep} hashes those objects too.
+     * 0. Unlike {@link #deep}, this follows no references.
      */
     public static int shallow(Object object) {
         if (object.getClass().isArray() && !(object instanceof Object[])) {

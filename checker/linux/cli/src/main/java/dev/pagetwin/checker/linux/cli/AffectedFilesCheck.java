@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * without the series, and a random search looks for a failure that only the patched version has.
  *
  * <p>Most kernel headers are replaced by pagetwin's own <em>stubs</em>. So the series is not blamed for a compiler
- * error, nor for a failure if it also changes a header that a stub replaces.
+ * error, nor for a failure if it also changes a stubbed header that the file may use.
  *
  * @param patch the value of {@code --patch}, for the replay command
  */

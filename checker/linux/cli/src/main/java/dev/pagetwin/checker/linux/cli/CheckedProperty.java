@@ -10,7 +10,8 @@ import java.util.stream.Stream;
  * An entry of {@code list invariants}: a condition that pagetwin checks, and the targets that are checked for it. A
  * target is a design, C files, or a whole kernel.
  *
- * @param isCheckedInModel true if the model checks the property too; false if only real kernels are checked for it
+ * @param isCheckedInModel true for a property of the specification; false for any other page table rule, for which
+ *     {@code list promises} says whether and how the model is checked
  */
 record CheckedProperty(Catalog.Property property, boolean isCheckedInModel) {
     List<String> lines() {

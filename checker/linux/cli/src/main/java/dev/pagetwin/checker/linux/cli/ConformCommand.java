@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
  * The command {@code pagetwin linux conform}, which checks that pagetwin's model can behave like a released kernel.
  *
  * <p>It runs <em>workloads</em>. A workload is a start state and some system calls. The calls are made in every order,
- * both on the kernel and in the model. The model must reach each page state and each change of state that Linux shows,
- * apart from known differences. A litmus test, which is a hand-written list of calls, can serve as a workload too.
+ * up to a depth, both on the kernel and in the model. The model must reach each page state and each change of state
+ * that Linux shows, apart from known differences. A litmus test, a hand-written list of calls, can be a workload too.
  *
  * <p>The specification's documentation has diagrams of page states, in which each change of state is an <em>arrow</em>.
  * {@code --record} writes a file with the arrows that Linux was seen to take, so that the diagrams can mark them.
@@ -151,7 +151,7 @@ final class ConformCommand extends Command {
         }
         progress.at("reading the kernel's layout", /* done= */ 0, /* total= */ 0);
         try (ObservedKernel linux = ObservedKernel.boot(bootableKernel.vm())) {
-            // The model allows several behaviours for some calls. UsualChoices picks the one typical of this release.
+            // UsualChoices gives this release's operations, and its policy unless a workload allows every policy.
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
             for (KernelWorkload workload : workloads) {
                 conformance.search(workload);

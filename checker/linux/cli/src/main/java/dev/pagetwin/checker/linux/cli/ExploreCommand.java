@@ -33,8 +33,9 @@ import picocli.CommandLine.Option;
  * samples. It has two kinds of target:
  *
  * <ul>
- *   <li>A real kernel. The search begins in each <em>start state</em>, such as "a shared folio that is swapped out".
- *       From there it tries every sequence of system calls, up to {@code --depth} calls.
+ *   <li>A real kernel. The search begins in <em>start states</em>, such as "a shared folio that is swapped out": those
+ *       of {@code --state}, or else a set that covers every valid pair of values. It makes every call in each state,
+ *       up to {@code --depth} calls from the start.
  *   <li>C files from {@code --source}, which run on a small model of the kernel. The search visits every state of that
  *       model.
  * </ul>

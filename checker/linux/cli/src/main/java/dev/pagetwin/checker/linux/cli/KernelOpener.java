@@ -77,7 +77,7 @@ record KernelOpener(
                 prepared.vm(),
                 /* base= */ null, // there is no unpatched kernel to compare with
                 options.asCommandLine(),
-                // For an unmodified ("stock") kernel, pass the failures that are already known for its Linux version.
+                // For an unmodified ("stock") kernel, pass the failures that are already known for its stable series.
                 options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(search),
                 search.regressions(),

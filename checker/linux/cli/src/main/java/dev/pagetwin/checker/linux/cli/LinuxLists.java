@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class LinuxLists {
     private LinuxLists() {}
 
-    /** The properties that the model checks, followed by the page table rules that are checked only on real kernels. */
+    /** The specification's properties, followed by the page table rules for real kernels that are not among them. */
     static Catalog invariants() {
         Map<String, CheckedProperty> byName = new LinkedHashMap<>();
         for (Catalog.Property property : Catalog.Property.all()) {
@@ -33,7 +33,7 @@ final class LinuxLists {
             // A "monitor" is a property that is checked during a step, and not after it.
             Catalog.Property property =
                     new Catalog.Property(rule.name(), /* kind= */ "monitor", rule.sentence(), rule.onKernels());
-            // If the model checks this rule too, keep the entry from the loop above.
+            // If the specification has a property of this name, keep the entry from the loop above.
             byName.putIfAbsent(rule.name(), new CheckedProperty(property, /* isCheckedInModel= */ false));
         }
         return Catalog.ofItems(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);

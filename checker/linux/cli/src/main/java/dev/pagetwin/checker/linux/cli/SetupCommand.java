@@ -80,7 +80,7 @@ final class SetupCommand extends Command {
     @Mixin
     private SetupOptions setupOptions = new SetupOptions();
 
-    /** The option's FILE may be left out. This is then {@link #KCONFIG_WITHOUT_FILE}. */
+    /** If the option is given without FILE, this field is {@link #KCONFIG_WITHOUT_FILE}. */
     @Option(
             names = "--kconfig",
             paramLabel = "FILE",

@@ -129,7 +129,7 @@ final class TargetOptions {
     // ---- the user's tests, whose handling depends on the target
 
     /**
-     * Reads the user's tests, before a kernel is fetched, built or booted. A test is a program, or a litmus test: a
+     * Reads the user's tests, without fetching, building or booting a kernel. A test is a program, or a litmus test: a
      * short script of system calls. The file name {@code -} means standard input.
      *
      * @param exhaustive the option {@code --exhaustive}: a test of a race preempts the kernel at every instruction

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * <p>The answers come from <em>probes</em>: numbered calls that pagetwin inserts at the start of each basic block. Some
  * functions take a count of pages or PTEs. They have one more probe, which fires if the count is above 1.
  *
- * <p>The lists of functions and lines leave out the functions of headers that the user's patch does not change.
+ * <p>The lists of functions and lines include a function from a header only if the user's patch changes it.
  */
 final class ExecutedCode {
     private final ProbeTable probes;

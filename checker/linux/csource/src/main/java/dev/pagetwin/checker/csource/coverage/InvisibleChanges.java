@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *   <li>barriers, flushes and other {@link InertCalls} that the patch removes or weakens;
  *   <li>edits of {@code #if} lines, since only one kernel configuration is compiled;
  *   <li>new casts to 32 bits. The code is compiled to 32-bit WebAssembly, where a {@code long} has only 32 bits. So
- *       such a cast loses nothing in the test, although it may in the kernel.
+ *       casting a {@code long} loses nothing in the test, although it may in the kernel.
  * </ul>
  */
 final class InvisibleChanges {

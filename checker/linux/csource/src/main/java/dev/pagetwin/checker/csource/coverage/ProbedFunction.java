@@ -10,8 +10,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A C function whose coverage is measured. A <em>probe</em> is a call {@code pt_enter(number)} that pagetwin inserts,
  * and that records its number when it runs.
  *
- * <p>The function has one probe for each basic block. One more probe fires for a <em>batch</em>: a call whose count of
- * pages or PTEs is above 1. The probes have consecutive numbers, and the probe for a batch comes last.
+ * <p>The function has one probe for each basic block. If it has a count parameter, one more probe fires for a
+ * <em>batch</em>: a call whose count is above 1. The probes have consecutive numbers, and the last number is always
+ * reserved for a batch.
  *
  * @param firstProbe the number of the probe at the function's entry
  * @param isChanged whether the patch adds or changes the function
@@ -42,7 +43,7 @@ record ProbedFunction(
         return blocks.size() + 1;
     }
 
-    /** The C text of a block's probe. The entry block also has the probe for a batch. */
+    /** The C text of a block's probe. The entry block also has the probe for a batch, if there is one. */
     String probeCall(int blockIndex) {
         String call = "pt_enter(" + probeOfBlock(blockIndex) + ")";
         boolean isEntry = blockIndex == 0;

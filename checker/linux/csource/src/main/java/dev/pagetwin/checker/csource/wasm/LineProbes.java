@@ -36,7 +36,7 @@ public final class LineProbes {
      * start of each basic block, and it passes the block's id on to Java, through {@code pt_called}. If Java answers 1,
      * the block is not reported again. These answers are stored in {@code pt_ran} too, after the lines' flags.
      *
-     * @param blocks the number of basic blocks that call {@code pt_enter}
+     * @param blocks the number of ids that {@code pt_enter} must accept
      */
     public String runtimeSource(int blocks) {
         return """

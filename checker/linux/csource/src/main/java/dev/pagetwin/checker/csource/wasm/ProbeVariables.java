@@ -8,7 +8,7 @@ import run.endive.runtime.Instance;
  * that runs at each source line. They keep their state in three variables:
  *
  * <ul>
- *   <li>{@code pt_steps} counts down how many more lines the current call may execute.
+ *   <li>{@code pt_steps} counts down the steps (lines and loop iterations) that the current call has left.
  *   <li>{@code pt_line} is the number of the current line.
  *   <li>{@code pt_ran} has a byte for each line, which is set when the line runs.
  * </ul>
@@ -30,7 +30,7 @@ final class ProbeVariables {
         return (int) instance.exports().global(name).getValue();
     }
 
-    /** The address of the first of the three variables. */
+    /** The lowest address of the three variables. */
     int lowestAddress() {
         return Math.min(stepsAddress, Math.min(lineAddress, addressOf(instance, "pt_ran")));
     }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.csource.wasm;
 
 import java.util.List;
 
-/** The C source cannot be compiled, or no compiler is installed. Carries the diagnostics. */
+/** The C source cannot be read, compiled or used, or no compiler is installed. Carries the diagnostics. */
 public final class SourceException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -25,7 +25,7 @@ import run.endive.wasm.types.MemoryLimits;
  *
  * <p>A module may be compiled with {@link LineProbes}: inserted code that runs at each source line. With these probes,
  * a crash becomes a {@link Trap} that names the source line, and a call may execute only a limited number of
- * <em>steps</em> (lines). The sandbox can also trace which lines run.
+ * <em>steps</em> (lines and loop iterations). The sandbox can also trace which lines run.
  */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */

@@ -57,11 +57,11 @@ public abstract class LitmusContract implements RunsLitmusTests {
      * Runs the litmus tests on the design, and checks their assertions. A test that the model cannot run is counted as
      * skipped.
      *
-     * @throws AssertionError if a test fails, if no run of a test meets its preconditions (its {@code assume} lines),
-     *     or if the directory has no test
+     * @throws AssertionError if a test fails, if the directory has no test, or if the result is inconclusive, for
+     *     example because no run of a case meets its {@code assume} lines
      * @throws TestAbortedException if all tests are skipped, or a limit of pagetwin leaves a test inconclusive
      * @throws IOException if the directory cannot be read
-     * @throws BadInput if a test cannot be read, or has a mistake
+     * @throws BadInput if a test cannot be read or has a mistake, or if the class is no usable design
      */
     @Example
     public void litmusTestsPass() throws IOException {

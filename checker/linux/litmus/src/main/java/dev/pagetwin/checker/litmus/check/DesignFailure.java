@@ -18,8 +18,8 @@ import java.util.Set;
 /** A run of a litmus test in which a design diverges from the specification. */
 public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
     /**
-     * A short reason by which failures are grouped: the promises that the run breaks or else the first field that
-     * differs, with its indexes replaced by {@code n}.
+     * A short reason by which failures are grouped: the promises that the run breaks, or else the kind of failure and
+     * the first field that differs, with its indexes replaced by {@code n}.
      */
     static String reasonOf(CaseResult.FailedRun run) {
         Divergence divergence = run.divergence();

@@ -48,7 +48,7 @@ record DesignJudge(FailureWriter writer, RunContext context) {
             results.add(hasFailed ? verdict.withSignature(failures.get(0).signature()) : verdict);
             results.addAll(failures);
             for (TestResult claim : unmetClaims) {
-                // After a failure, leave out the claims that merely cannot be judged.
+                // After a failure, keep only the claims that count as failures too.
                 if (!hasFailed || claim.isNewFailure()) {
                     results.add(claim);
                 }

@@ -88,8 +88,8 @@ public record DesignVerdict(DesignColumn column) {
     /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */
     private ModelLimits modelLimits() {
         String firstReasonForMissingRuns = firstReasonForMissingRuns();
-        // A fact can be unknown for two reasons. Either the model does not have the fact at all, or a limit (a known
-        // difference from Linux) has hidden its value. Keep only the first kind.
+        // Keep only the facts that the model lacks: those that are unknown in every run, although no limit (a known
+        // difference from Linux) has hidden them.
         List<String> factsMissingFromModel = unknownFacts().stream()
                 .filter(name -> column.isAlwaysUnknown(column.test(), name))
                 .filter(name ->

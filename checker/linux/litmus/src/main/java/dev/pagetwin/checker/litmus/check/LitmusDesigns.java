@@ -146,7 +146,7 @@ public final class LitmusDesigns {
         return results;
     }
 
-    /** Runs a test on each design. A result for the joint table comes first, followed by the results of each design. */
+    /** Runs a test on each design. The joint table's result comes first, unless that table is empty. */
     private List<TestResult> runOnSeveralDesigns(Litmus test) {
         JointTable table = new JointTable();
         List<ColumnResult> columnResults = runIntoTable(test, table);

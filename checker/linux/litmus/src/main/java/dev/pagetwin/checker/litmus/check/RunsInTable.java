@@ -39,7 +39,7 @@ final class RunsInTable {
 
     /** Adds the cases that differ only in the calls inserted at a line {@code any}, which stands for every call. */
     private void addFamily(List<Litmus.Case> family) {
-        // If every run breaks an assumption, keep all runs, so that the table shows why the test is inconclusive.
+        // If every run of the family breaks an assumption, keep them all, so that the table shows what happened.
         boolean appliesAssumptions = family.stream().anyMatch(this::hasRunThatMeetsAssumptions);
         for (Litmus.Case testCase : family) {
             addOutcomes(testCase, appliesAssumptions);

@@ -34,8 +34,8 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.function.Predicate;
 
 /**
- * Builds the {@link Plan}s of the madvise(2) calls that page out, age, free, split or read in the pages of a range. A
- * plan says which operations of the specification (the model) a call of a litmus test runs. The caller,
+ * Builds the {@link Plan}s of the calls that page out, age, free, split or read in the pages of a range. A plan says
+ * which operations of the specification (the model) a call of a litmus test runs. For madvise(2), the caller,
  * {@link CallPlans}, deals with holes and with VMAs that refuse the advice.
  *
  * <p>The combinators come from {@link Plans}. {@code usually}, {@code usuallyIf}, {@code usuallyNot} and {@code prefer}

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A plan has only operations that Linux could perform in this call. So the plan of a load, for example, never has a
  * write fault. If the model does not support a call or an argument, the plan is {@code unsupported(feature)}, and the
- * test is skipped.
+ * test's case is skipped.
  *
  * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
  * of the model. {@code call.has(arg)} means that the argument differs from its default.
@@ -47,8 +47,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     public static final int MAX_FILE_PAGES = 1024;
 
     /**
-     * The arguments that are supported with every value. {@code FAIL_NTH}, {@code RACE} and {@code DELAY} do not change
-     * a plan: the code that runs the plans handles them.
+     * The arguments that may differ from their defaults. Later checks still reject some of their values.
+     * {@code FAIL_NTH}, {@code RACE} and {@code DELAY} do not change a plan: the code that runs the plans handles them.
      */
     private static final Set<Arg> SUPPORTED_ARGS = EnumSet.of(
             Arg.MM,

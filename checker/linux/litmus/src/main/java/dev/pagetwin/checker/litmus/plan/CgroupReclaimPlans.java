@@ -29,7 +29,7 @@ import java.util.function.Predicate;
  * <p>On a real kernel, a program called the <em>executor</em> makes the test's calls, and its own pages are in the
  * cgroup too. Reclaim may use up the requested amount or time on these pages. It then ends early, and <em>misses</em>
  * some folios of the test. The order of the LRU lists decides which folios it misses. The model has no LRU lists, so
- * the plan explores each possibility, for up to {@link #MAX_FOLIOS_TO_MISS} mapped folios.
+ * the plan explores each possibility, unless more than {@link #MAX_FOLIOS_TO_MISS} folios are mapped.
  *
  * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usually},
  * {@code usuallyNot} and {@code usuallyIf} give Linux's normal choice, where a kernel would also be free to choose

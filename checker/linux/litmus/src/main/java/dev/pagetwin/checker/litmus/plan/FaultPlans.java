@@ -68,7 +68,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     /** The default of {@code fault_around_bytes} is 16 pages. */
     private static final int FAULT_AROUND_ORDER = 4;
 
-    /** Tells the test that the access has faulted. The remark has no value. */
+    /** Reports that the access takes a page fault, for the call's fault counter. */
     private static final Plan REPORT_FAULT = report(Remark.Kind.FAULT, "");
 
     /**

@@ -19,7 +19,7 @@ import java.util.function.IntFunction;
  */
 public record FolioSizes(int largestOrder, boolean hasSmallerOrders, boolean hasPmdSize) {
     /** No large folios. */
-    public static final FolioSizes SMALL = new FolioSizes(0, /* smaller= */ false, /* pmd= */ false);
+    public static final FolioSizes SMALL = new FolioSizes(0, /* hasSmallerOrders= */ false, /* hasPmdSize= */ false);
 
     /** Linux has no anonymous folios of order 1. */
     static final int MIN_LARGE_ORDER = 2;

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
  * alternatives to offer. The answer can depend on the release, on policy, or on state that the model does not have.
  *
  * <p>A <em>policy</em> decides where several behaviours would be correct, such as whether {@code MADV_PAGEOUT} skips a
- * folio. A litmus test follows the usual policy of one release. The command {@code conform}, which checks a real kernel
- * against the model, allows every policy unless its workload asks for the usual one.
+ * folio. Each run of a litmus test follows the usual policy of one release. The command {@code conform}, which checks a
+ * real kernel against the model, allows every policy unless its workload asks for the usual one.
  */
 public interface KernelChoices {
     /** Which other pages a swap fault may read along with the faulting page. Shmem has no readahead by address. */

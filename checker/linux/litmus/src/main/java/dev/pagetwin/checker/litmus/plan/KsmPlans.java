@@ -38,7 +38,7 @@ final class KsmPlans {
                 range.forEachPage(va -> mergeIntoSecondEqualPage(range, va)));
     }
 
-    /** Ends the call as unsupported if the folio is large. The test is then skipped. */
+    /** Ends the call as unsupported if the folio is large. The test's case is then skipped. */
     private static Plan giveUpIfLarge(Pfn folio) {
         return usuallyIf(m -> m.pagesOf(folio).size() > 1, unsupported("KSM on large folios"));
     }

@@ -75,8 +75,8 @@ final class MigrationPlans {
                 // Take the old page out of use. If that is not possible, end the migration and return EBUSY.
                 firstThatCanRun(
                         runOp(new SoftOffline(page)), sequence(runOp(new Migrate.Finish(page)), endCallWith("EBUSY"))));
-        // Split a large folio first. The split frees a page of zeroes, which then needs no migration. If the migration
-        // cannot begin, the call returns EBUSY.
+        // Split a large folio first. The split may free a page of zeroes, which then needs no migration. If the
+        // migration cannot begin, the call returns EBUSY.
         return sequence(
                 ifPossible(split(page, /* order= */ 0)),
                 when(m -> !m.free(page), firstThatCanRun(migration, endCallWith("EBUSY"))));
@@ -118,8 +118,9 @@ final class MigrationPlans {
     }
 
     /**
-     * Splits the folio that contains {@code page} into folios of the given order. Zero-filled pages are then replaced
-     * by the zero page. The plan cannot run if the folio is free, pinned, or no larger than that order.
+     * Splits the folio that contains {@code page} into folios of the given order. After a split to order 0, the zero
+     * page replaces each anonymous page that is zero-filled, untagged and not mlocked. The plan cannot run if the folio
+     * is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
         return withState(m -> {

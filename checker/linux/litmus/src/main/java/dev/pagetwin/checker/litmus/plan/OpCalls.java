@@ -41,8 +41,8 @@ public final class OpCalls {
     private OpCalls() {}
 
     /**
-     * Returns the call that performs an operation, or that begins with it. Returns null if the operation is an internal
-     * step of the kernel, or if it needs several calls.
+     * Returns the call that performs an operation, or that begins with it. Returns null for the kernel's internal
+     * steps, and for some operations that do begin a call, such as {@code Mremap}.
      */
     public static @Nullable Call of(Op op) {
         if (op instanceof Load o) {

@@ -14,8 +14,8 @@ import java.util.List;
 @FunctionalInterface
 public interface Plan {
     /**
-     * Returns the possible next moves in this state. The list is empty if an operation that the plan needs is not
-     * enabled.
+     * Returns the possible next moves in this state. The list is empty if an operation that the plan needs is
+     * rejected. A plan that only waits for another task returns a move that {@link PlanMove#isWaiting}.
      */
     List<PlanMove> nextMoves(Machine m, KernelChoices kernel);
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.plan;
 
 /**
- * Names a known difference between the model and Linux. When a plan comes to a state in which the difference can show,
+ * Names a known difference between the model and Linux. When a run comes to a state in which the difference can show,
  * it records the limit and goes on. The facts that the limit affects are then reported as unknown. The resource
  * {@code limits.txt} explains each limit, and lists those facts.
  */

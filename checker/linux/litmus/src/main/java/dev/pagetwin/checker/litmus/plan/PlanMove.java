@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param remainingPlan the plan after the operation
  */
 public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan remainingPlan) {
-    /** Whether the call cannot go on until another task releases a lock. */
+    /** Whether the call must wait for another task, for example to release a lock or to finish a migration. */
     public boolean isWaiting() {
         return op == null && remainingPlan == WAIT;
     }

@@ -45,9 +45,9 @@ import java.util.stream.IntStream;
  * </ul>
  *
  * <p>A plan says which operations of the specification (the model) Linux runs, and in what order. It <em>can run</em>
- * if the current state allows its next operation. The combinators come from {@link Plans}. {@code either} explores all
- * its alternatives. {@code prefer}, {@code usually} and their like give Linux's normal choice, where a kernel would
- * also be free to choose otherwise.
+ * if its next operation is allowed, or only has to wait. The combinators come from {@link Plans}. {@code either}
+ * explores all its alternatives. {@code prefer}, {@code usually} and their like give Linux's normal choice, where a
+ * kernel would also be free to choose otherwise.
  *
  * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
  * temporary reference to the folio.
@@ -100,7 +100,7 @@ public final class ReclaimPlans {
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOutWhole(Pfn folio, int order, Rmap rmap) {
         Function<SlotId, Op> addToSlot = slot -> new Reclaim.AddToSwap(folio, slot);
-        // The folio's virtual page number is a hint, which gives neighbouring pages adjacent slots.
+        // On a machine with large folios, the virtual page number is a hint for the slot of a small folio.
         Plan addToSwap = withState(m -> Allocation.withFreeSlots(order, rmap.firstMappedPageIndex(m), addToSlot));
         return sequence(
                 // Isolate can run only if the folio has its slots already. Otherwise addToSwap allocates them, and

@@ -104,7 +104,7 @@ record Rmap(Pfn head, int pages) {
         return isPartlyMapped(m) || wasMigratedPteByPte;
     }
 
-    /** Whether locked VMAs map all of the folio. A large folio that lies only partly in locked VMAs is not mlocked. */
+    /** Whether the folio counts as mlocked: it has at least as many mappings in locked VMAs as it has pages. */
     boolean isMlocked(Machine m) {
         return addresses(m).stream().filter(address -> isLocked(m, address)).count() >= pages;
     }

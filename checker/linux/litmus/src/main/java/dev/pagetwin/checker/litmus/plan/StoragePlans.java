@@ -30,8 +30,8 @@ import dev.pagetwin.spec.state.Va;
  * tagged, the fault must <em>reserve</em> its storage: migrate the data out of each block, and claim that block. If
  * that is not possible, the faulting page itself is migrated to a frame that can have tags.
  *
- * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
- * current state allows its next operation. {@link Plans} has the combinators. {@code m} is always the state of the
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if its next
+ * operation is allowed, or only has to wait. {@link Plans} has the combinators. {@code m} is always the state of the
  * model.
  *
  * @param page the frame that the PTE maps

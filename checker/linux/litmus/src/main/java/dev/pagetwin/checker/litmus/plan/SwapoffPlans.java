@@ -29,14 +29,14 @@ import java.util.List;
 /**
  * Builds the {@link Plan} of swapoff(2), which brings every page back from the swap device.
  *
- * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
- * current state allows its next operation. {@link Plans} has the combinators. {@code m} is always the state of the
+ * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if its next
+ * operation is allowed, or only has to wait. {@link Plans} has the combinators. {@code m} is always the state of the
  * model.
  */
 final class SwapoffPlans {
     private SwapoffPlans() {}
 
-    /** Empties the swap device and turns it off. In a test, the call {@code swapoff} then turns the device on again. */
+    /** Empties the swap device, turns it off, and turns it on again, as a test's call {@code swapoff} does. */
     static Plan swapoff() {
         return sequence(
                 runOp(new Swapoff()),

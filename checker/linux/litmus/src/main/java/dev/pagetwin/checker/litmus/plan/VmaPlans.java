@@ -52,8 +52,8 @@ import java.util.function.Predicate;
  * operation, such as {@code Munmap}, which records the range. Further operations, such as {@code Zap}, then each handle
  * the next PTE or batch of PTEs in that range. Once no PTE is left, they are rejected.
  *
- * <p>{@link Plans} has the combinators. A plan <em>can run</em> if its next operation is not rejected, and {@code
- * repeat} loops for as long as its argument can run. {@code m} is always the state of the model.
+ * <p>{@link Plans} has the combinators. A plan <em>can run</em> if its next operation is allowed, or only has to wait.
+ * {@code repeat} loops for as long as its argument can run. {@code m} is always the state of the model.
  */
 final class VmaPlans {
     private VmaPlans() {}

@@ -21,7 +21,7 @@ import java.util.Set;
 final class CallFacts {
     private final Call call;
 
-    /** The granules (the 16-byte units that have a tag) that the call reads in each page. */
+    /** The granules (the 16-byte units that have a tag) that the call reports for each page. */
     private final List<Integer> granules;
 
     /** The names of the facts that the test asks for. Only these facts are checked against the limits. */
@@ -45,7 +45,7 @@ final class CallFacts {
     /**
      * Begins with no facts.
      *
-     * @param shownGranules the granules that a call reads if it has no argument {@code granule}
+     * @param shownGranules the granules that a call reports if it has no argument {@code granule}
      */
     CallFacts(Call call, Set<String> askedFacts, List<Integer> shownGranules, DataValues data, ReachedLimits limits) {
         this.call = call;

@@ -24,7 +24,7 @@ final class CaseKernelChoices implements KernelChoices {
      */
     private final Decisions decisions;
 
-    /** The test's first line, which holds settings such as the swap device. */
+    /** The test's {@code setup} line, which holds settings such as the swap device. */
     private final Call setup;
 
     /** The known differences between the model and Linux that this run has met. */

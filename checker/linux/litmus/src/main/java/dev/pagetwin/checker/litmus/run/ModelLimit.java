@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param reason why the model does not do the same
  * @param name the constant by which a run records that it has met the limit. Null if no run can meet it, because such
  *     tests are skipped
- * @param facts the names of the values that are unknown once a run has met the limit
+ * @param facts the names of the values that are unknown once a run has met the limit, besides costs and counters
  * @param onlyInSwap whether those values are unknown only for pages that have a swap slot and no present PTE
  * @param titles the mismatches that the limit explains. Each begins with a release or {@code all}. The rest, after a
  *     space, is the title that {@code conform} prints for the mismatch

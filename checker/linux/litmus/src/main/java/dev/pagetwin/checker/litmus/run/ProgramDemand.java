@@ -26,7 +26,7 @@ final class ProgramDemand {
     /** The size of the program's shmem file, in pages; 0 if the program does not use the file. */
     int filePages;
 
-    /** The pages that the calls map, summed over all calls. */
+    /** The pages that the calls map or fallocate, summed over all calls. */
     int mappedPages;
 
     /** Folios that are needed besides the mapped pages, such as the destination of a migration. */
@@ -60,8 +60,8 @@ final class ProgramDemand {
             }
         }
         if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-            // The model gives the highest frames to pages that come back from swap, and the lowest frames to other
-            // pages. The new THP needs a free, aligned block between the two.
+            // The model gives the highest frames of node 0 to pages that come back from swap, and the lowest frames to
+            // other pages. The new THP needs a free, aligned block between the two.
             spareFolios++;
         }
         if (filePages > 0 && program.uses(Arg.GROW)) {
@@ -70,7 +70,7 @@ final class ProgramDemand {
         }
     }
 
-    /** Whether a call maps the file, or works on it directly by file offset. */
+    /** Whether a call makes a shared mapping of the file, or works on it directly by file offset. */
     private static boolean usesFile(Call call) {
         boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
         return call.is(Arg.MAP, "shared") || namesOffsetOnly;

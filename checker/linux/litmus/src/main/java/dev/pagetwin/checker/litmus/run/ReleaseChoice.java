@@ -9,8 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The release of Linux that the model imitates during one run of a test program: 6.12 or 7.3.
  *
  * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
- * which schedules another run for the other release. In most tests the two releases never differ, and no second run is
- * needed.
+ * which schedules another run for the other release. If the two never differ, no such run is needed.
  */
 final class ReleaseChoice {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);

@@ -55,7 +55,7 @@ final class VmaAdvice {
     }
 
     /**
-     * Throws, and so skips the test, if the advice may keep Linux from allocating the large folio of this operation.
+     * Throws, and so skips the case, if the advice may keep Linux from allocating the large folio of this operation.
      *
      * @param op a {@code Large.Fault}, {@code LargeSwapIn.Read}, {@code Pmd.Fault} or {@code Collapse}
      */

@@ -176,9 +176,9 @@ public enum Arg {
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /**
-     * With {@code yes}, the kernel must finish its I/O and drain its LRU batches before each call. It can then be
-     * compared with pagetwin's model, where no work outlasts a call. With {@code checked}, each {@code observe} also
-     * checks that its pages were reclaimed and mlocked correctly.
+     * With {@code yes}, the program waits for swap I/O and drains the LRU batches before each call. The kernel can then
+     * be compared with pagetwin's model, where no work outlasts a call. With {@code checked}, each {@code observe}
+     * without {@code view=} also checks that its pages were reclaimed and mlocked correctly.
      */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"

@@ -125,7 +125,7 @@ public final class Call {
         return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
-    /** The rule that says what the kernel must do for this call. All calls that are expected to fail share one rule. */
+    /** The rule that says what the kernel must do for this call. All calls with {@code error=} share one rule. */
     Rule rule() {
         return has(Arg.ERROR) ? Errors.RULE : type.rule();
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /**
  * Judges whether a memory access was right to succeed or to fail, as {@code do_page_fault} and {@code handle_userfault}
- * decide it. {@link Reads}, {@link Writes} and {@link Images} use this class.
+ * decide it.
  */
 final class Faults {
     private Faults() {}

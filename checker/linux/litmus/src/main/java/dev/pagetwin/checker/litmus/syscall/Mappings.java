@@ -167,7 +167,7 @@ final class Mappings {
             return false;
         }
         // If source and destination overlap, the executor moves the pages to a free address first, and then on to the
-        // destination. It can do that only for a plain move.
+        // destination. Only a plain move, which may also shrink, is covered then.
         boolean needsTwoMoves = !isInPlace(call) && call.range().overlaps(call.destination());
         boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
         return !needsTwoMoves || isPlainMove;

@@ -90,8 +90,8 @@ public final class Memory {
     }
 
     /**
-     * Whether the specification says what this call does in this state. Only the VMAs matter for that, not the contents
-     * of pages.
+     * Whether the specification says what this call does in this state. That depends on the settings, the processes and
+     * their VMAs, but not on the contents of pages.
      */
     public boolean defines(Call call) {
         Rule rule = call.rule();

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * What a process of a test program observed in one call, which is a system call or a memory access.
  *
- * @param result a negative errno, or else 0, a number of pages, or a value that an {@code mte.*} call reports
+ * @param result a negative errno, or else 0 or the value that the call reports, such as a number of pages
  * @param pages for a memory access, one element for each page
  * @param mayFail whether the access is allowed to fail although its VMA permits it, for example after an injected
  *     allocation failure, or in a race with a truncation

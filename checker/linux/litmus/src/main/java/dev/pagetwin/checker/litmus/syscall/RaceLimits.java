@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * Says which calls of a test program may race, and during which calls the process may be killed with SIGKILL. These
- * restrictions come from the executor, the program that makes the calls on a real kernel, and not from Linux.
+ * restrictions come from the executor (the program that makes the calls on a real kernel) and from what the
+ * specification can predict, not from Linux.
  *
  * <p>A {@link Step} is a single call or a race. In a race, the first thread makes one call, and meanwhile a second
  * thread makes one or more calls. A <em>killed</em> call is one during which its process gets SIGKILL.

@@ -8,8 +8,8 @@ import java.util.List;
  * results are always those of some serial order: the first call before, between or after the second thread's calls.
  *
  * <p>For example, a store that races with {@code MADV_DONTNEED} comes either before or after it, so that race is
- * linearizable. A store that races with {@code process_vm_readv} is not, since the read may see half of the
- * store.
+ * linearizable. A store that races with {@code process_vm_readv} of the same granule is not, since the read may
+ * see half of the store.
  *
  * <p>This class lists the ways in which Linux can give a result that no such order explains. It sorts calls into three
  * groups: memory accesses, <em>invisible</em> calls such as {@code MADV_PAGEOUT}, which change no data, tag or VMA, and

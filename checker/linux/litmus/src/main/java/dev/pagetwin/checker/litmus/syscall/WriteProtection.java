@@ -15,8 +15,8 @@ import java.util.stream.LongStream;
  * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}).
  *
  * <p>A write to a protected page raises a userfault. In asynchronous mode the write takes place instead, and ends the
- * protection. The kernel must not lose the protection while the page keeps its contents: not in swap, for example, and
- * not if the page holds only zeros.
+ * protection. The kernel must not lose the protection while the page keeps its contents, even if the page is swapped
+ * out or holds only zeros.
  *
  * <p>The specification does not always know whether a page is protected. A page of zeros, for example, may have an
  * empty PTE, and some calls skip empty PTEs. So a {@link Page} has a set of possible <em>values</em>, each with a

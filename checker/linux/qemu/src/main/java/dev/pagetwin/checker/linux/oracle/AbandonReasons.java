@@ -68,7 +68,7 @@ final class AbandonReasons {
 
     /**
      * Returns a reason if a fork has failed in a program with the setting UNCHECKED. The results of such a program are
-     * not judged, but its later calls need the child.
+     * not checked against the specification, but its later calls need the child.
      *
      * @param step one call, or several calls that race
      * @param firstCall the number of the step's first call
@@ -90,7 +90,7 @@ final class AbandonReasons {
         return null;
     }
 
-    /** Returns a reason if a lack of memory or an injected I/O error explains a call's unexpected error. */
+    /** Returns a reason if a lack of memory or an injected I/O error may explain a call's unexpected error. */
     @Nullable
     String forWrongResult(Call call, Violation.Mismatch mismatch) {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGE_ERRORS.contains(mismatch.found())) {

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * its test is a program of independent calls. Each call checks the promise under different circumstances.
  *
  * <p>A run is judged only up to its first failure. So this class runs the calls after the failing call again, until
- * they all pass.
+ * they all pass, or fail in another way than by a broken promise.
  *
  * <p>It also simplifies each failing call. For example, if synchronous tag checks are broken, the call that tests them
  * after a fork fails, and so does the call that tests them under a tracer. Both simplify to the same plain call.
@@ -56,7 +56,7 @@ public final class BrokenPromises {
 
     /** A broken promise, and the bits in which the call's result differs from the expected result. */
     private record Symptom(String promise, long wrongBits) {
-        /** Returns null unless the outcome's only failure is a broken promise. */
+        /** Returns null unless the outcome's first failure is a broken promise, and the kernel has not crashed. */
         static @Nullable Symptom of(Outcome outcome) {
             Failure failure = outcome.failure();
             if (failure == null || failure.kind() != Failure.Kind.BROKEN_PROMISE || outcome.hasCrashed()) {
@@ -96,7 +96,7 @@ public final class BrokenPromises {
      * arguments:
      *
      * <ul>
-     *   <li>{@code ACROSS}: an event, such as a fork or a signal handler, that the thread's settings must survive;
+     *   <li>{@code ACROSS}: an event, such as a fork or a signal handler, between the settings and their observation;
      *   <li>{@code TCO}: PSTATE.TCO is set, which turns tag checks off;
      *   <li>{@code STORE_ONLY}: only stores have their tags checked;
      *   <li>{@code PREFERRED}: the CPU's preferred tag check mode;

@@ -17,7 +17,7 @@ public record CounterReading(Usage usage, @Nullable Failure crash, List<Program>
         return new CounterReading(usage, /* crash= */ null, List.of());
     }
 
-    /** The result of a crash while no program was running. */
+    /** The result of a crash while none of the repeated programs was running. */
     static CounterReading ofCrash(@Nullable Failure crash) {
         return new CounterReading(Usage.NONE, crash, List.of());
     }

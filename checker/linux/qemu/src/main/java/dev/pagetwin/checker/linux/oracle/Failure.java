@@ -88,7 +88,7 @@ public record Failure(
 
         PROCESS_DIED(Source.OBSERVATION, "process died"),
 
-        // The paging failures: a full reclaim must evict every page, and a page in a locked VMA must be mlocked.
+        // The paging failures: a page survives a full reclaim, or is not mlocked in a locked VMA. See PagingRules.
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
@@ -104,8 +104,8 @@ public record Failure(
         /** A leak counter keeps rising or falling. The subject is its name. */
         LEAK(Source.LEAK, "leaked"),
         /**
-         * A call that tests a {@link Promise}, a rule of the kernel's ABI for MTE, has a wrong result. The subject is
-         * the name of the promise.
+         * A call that tests a {@link Promise}, a rule of the kernel's ABI for MTE or tagged addresses, has a wrong
+         * result. The subject is the name of the promise.
          */
         BROKEN_PROMISE(Source.OBSERVATION, "broken promise"),
         /** A broken invariant of the specification, whose name is the subject. */
@@ -268,7 +268,7 @@ public record Failure(
      * any stall counts as a crash.
      */
     public boolean includesCrashOrBreach() {
-        // A failure of another source, such as a wrong value, has a detail only if a crash came after it.
+        // A failure of another source, such as a wrong value, has a detail only if a crash or breach came after it.
         return kind.source.hasKernelStack() || !detail.isEmpty();
     }
 
@@ -373,7 +373,7 @@ public record Failure(
                 breachEvents);
     }
 
-    /** Returns a copy whose detail is the report of a crash that came after this failure. */
+    /** Returns a copy whose detail is the report of a crash or breach that came after this failure. */
     Failure withLaterCrash(Failure crash) {
         return withDetail(crash.text() + "\n" + crash.detail).withBreachEvents(crash.breachEvents);
     }

@@ -26,9 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Finds out which optional features a kernel has, so that test programs use only what the kernel supports.
  *
- * <p>Each {@link Feature} has a <i>probe</i>: a short program that uses it. The feature counts as present unless a call
- * of the probe is refused, the executor (our program in the guest) fails, or the probe fails to raise the feature's
- * counter in {@code /proc/vmstat}. A few features are decided from the guest's configuration instead.
+ * <p>Most {@link Feature}s have a <i>probe</i>: a short program that uses the feature. It counts as present unless a
+ * call of the probe is refused, the executor (our program in the guest) fails, or the probe fails to raise the
+ * feature's counter in {@code /proc/vmstat}. A few features are decided from the guest's configuration instead.
  */
 public final class FeatureProbe {
     /** A setup is the first line of a program, and holds its settings. This setup leaves all at their defaults. */
@@ -218,7 +218,7 @@ public final class FeatureProbe {
             return false;
         }
         if (type == CallType.SETUP) {
-            // The setup gets such an error when it writes a setting to a file that does not exist.
+            // The setup makes many system calls, and its error does not say which of them has failed.
             return false;
         }
         return FORBIDDING_ERRORS.contains(error);

@@ -47,7 +47,7 @@ final class InvariantChecker {
             .findFirst()
             .orElseThrow();
 
-    /** The rules for contpte blocks, the runs of PTEs with Arm's contiguous bit. */
+    /** The rule that a contpte block, a run of PTEs with Arm's contiguous bit, maps one folio. */
     private static final List<Monitor> CONTPTE_RULES = Monitors.ALL.stream()
             .filter(rule -> canCheckOnRealKernel(rule.name()))
             .toList();

@@ -18,8 +18,9 @@ import java.util.function.Predicate;
  * Finds leaks by repeating a list of test programs and watching the kernel's leak counters, such as the number of
  * objects in a slab cache. A <i>round</i> runs each program once, and a <i>reading</i> reads all counters.
  *
- * <p>A counter <i>drifts</i> if it has moved between two readings. One drift proves nothing, since a cache may be
- * filling. For example, let two counters be 100 on a kernel that has run no calls. After one, two and three rounds:
+ * <p>A counter <i>drifts</i> if it has moved between two readings in a direction that suggests a leak. For most
+ * counters one drift proves nothing, since a cache may be filling. For example, let two counters be 100 on a kernel
+ * that has run no calls. After one, two and three rounds:
  *
  * <ul>
  *   <li>the first counter is 108, 110 and 110. It has stood still once, so it is no longer suspected;

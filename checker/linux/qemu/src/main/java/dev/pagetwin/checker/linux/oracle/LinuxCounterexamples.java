@@ -14,7 +14,7 @@ public final class LinuxCounterexamples {
 
     private LinuxCounterexamples() {}
 
-    /** The directory in the checkout, archive or jar that has the model's counterexamples. */
+    /** The path of {@link #DIRECTORY}, in the same checkout, archive or jar as the model's counterexamples. */
     public static Path directory() {
         return Counterexamples.directory().resolveSibling(DIRECTORY);
     }

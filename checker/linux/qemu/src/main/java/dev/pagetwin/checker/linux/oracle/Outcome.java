@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param failures what went wrong. The failure of a call comes first, if there is one. A crash or leaks may follow
  * @param whyAbandoned the reason why the run was abandoned, or null if it was not
  * @param monitoring the results of the checks on page tables, TLBs and the state of the kernel
- * @param impliedLeaks the leaks that are only a consequence of a leak in {@code failures}. Reports leave them out
+ * @param impliedLeaks further leaks, which probably follow from a leak in {@code failures}. Reports leave them out
  */
 public record Outcome(
         Program program,
@@ -83,8 +83,8 @@ public record Outcome(
     }
 
     /**
-     * Judges only the results and values that the calls have observed, and returns the first failure or null. So this
-     * finds a wrong value even if a broken rule or a wrong PTE came before it.
+     * Judges the calls again, without the checks of page tables, TLBs and invariants, and returns the first failure or
+     * null. So this finds a wrong value even if one of those checks failed before it.
      */
     public @Nullable Failure findWrongValue(int pageSize) {
         return new CallJudge(program, trace, pageSize, /* cache= */ new HashMap<>(), /* checksPageTables= */ false)

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>no PTE allows more than its VMA, and a PTE that user space can access is tagged if and only if its VMA is;
  *   <li>each contpte block keeps the {@link ContpteRule}s. Such a block is an aligned run of PTEs with the contiguous
  *       bit, which a TLB may cache as one entry;
- *   <li>the entries of each hugetlb page agree with each other.
+ *   <li>if the first entry of a hugetlb page is invalid, its other entries agree with it.
  * </ul>
  *
  * <p>A <i>descriptor</i> is Arm's word for a page table entry. A <i>page</i> is a page of the program, which is a huge
@@ -153,7 +153,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /** Checks that the entries of each hugetlb page agree with each other. */
+    /** Checks that the entries of a hugetlb page agree with each other, if the first is invalid. */
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> onChecked) {
         int descriptorsPerPage = 1 << hugetlbOrder();
         for (int page = 0; page < pages; page++) {

@@ -20,8 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>A <i>full reclaim</i>, which asks the kernel to reclaim all pages, leaves no page of the program resident. This
- *       rule applies only if swap has room and nothing is locked or pinned.
- *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked.
+ *       rule applies only if swap has room, nothing is locked or pinned, and the program has no file on a disk.
+ *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked, unless it is the zero page.
  * </ul>
  *
  * <p>A program turns the rules on with the setting {@code settled=checked}, which also drains the LRU batches before
@@ -34,7 +34,7 @@ public final class PagingRules {
     /** A full reclaim asks for this many extra pages, to cover the executor: our process that makes the calls. */
     private static final int EXECUTOR_PAGES = 256;
 
-    /** How long a full reclaim may run. That is enough for it to visit every page. */
+    /** The extra time that a full reclaim gets, so that it can visit every page. */
     private static final int FULL_RECLAIM_MICROSECONDS = 100_000;
 
     /**

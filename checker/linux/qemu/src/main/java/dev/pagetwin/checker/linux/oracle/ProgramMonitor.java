@@ -118,7 +118,7 @@ public final class ProgramMonitor {
     }
 
     /**
-     * Repeats the program for as long as a leak counter keeps moving. Each counter that never stops is recorded as a
+     * Repeats the program for as long as a leak counter keeps moving. If a counter never stops, records a
      * leak. Returns a phrase for the report that says what was checked.
      */
     private String checkLeaks(Usage usageAtBoot) {
@@ -148,7 +148,7 @@ public final class ProgramMonitor {
             }
             suspects.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
         }
-        // reported() leaves out a counter whose growth another leak explains.
+        // One leak moves many counters, so reported() has only the most telling ones.
         leaks.addAll(Leaks.of(suspects, runner.vm()).reported());
         return "leak check over " + Phrases.count(runCount, "run");
     }

@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>A run on the base costs time, so callers first ask {@link #needsRunOnBase}, and only then {@link #findBetween}.
+ * <p>A run on the base costs time, so most callers ask {@link #needsRunOnBase} before {@link #findBetween}.
  */
 public final class Regression {
     /** The setup, which applies a program's settings, is call 0 in a trace. The other calls count from 1. */
@@ -214,7 +214,7 @@ public final class Regression {
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
-    /** Whether each call of a run has returned without an error or a signal. */
+    /** Whether a run has no failure, and each of its calls has returned without an error or a signal. */
     public static boolean allCallsSucceed(Outcome outcome) {
         List<Observation> observations = comparableObservations(outcome);
         return observations.size() == outcome.program().calls().size()

@@ -166,7 +166,7 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
-     * tells whether it got that far. A second call with the same program is cheap, since it only restores a snapshot.
+     * tells whether it got that far. Until the next reset, pausing the same program again only restores a snapshot.
      */
     public Outcome pauseAfter(Program program) {
         Outcome cached = vms.outcomePausedInSnapshot();
@@ -291,7 +291,7 @@ public final class Runner implements AutoCloseable {
         return trace;
     }
 
-    /** Returns the kernel's functions in the order of their addresses. The first call resets the VM. */
+    /** Returns the kernel's functions, sorted by {@link KernelFunction#start}. The first call resets the VM. */
     public List<KernelFunction> functions() {
         return symbols().functions();
     }
@@ -333,8 +333,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The names of the rules for page tables and TLBs that were broken so far without known harm. They are not
-     * failures, but the report asks the user to review them.
+     * The names of the rules for page tables and TLBs that were broken so far, but have no documented source or no
+     * known harm. They are not failures, but the report asks the user to review them.
      */
     public Set<String> rulesForReview() {
         return traceJudge.rulesForReview();

@@ -59,7 +59,7 @@ final class SliceJudge {
 
     /**
      * Returns a crash on the console, or null. The kernel's report of a crash may span several slices. So the console
-     * output is collected until a slice prints nothing, and is searched only then.
+     * output is searched only once a slice prints nothing, the run ends, or the output exceeds its limit.
      */
     private @Nullable Failure findCrash(Trace slice, boolean isLast) {
         unsearchedConsole += slice.console();

@@ -111,8 +111,8 @@ final class SlicedMmuRules {
     private MmuChecks.Feed ruleCheckerFor(MmuTrace slice) {
         if (ruleChecker == null) {
             bbmLevel = slice.bbmLevel();
-            // Certain system calls are exempt from a rule: for example, MADV_FREE may drop a dirty bit. We do not know
-            // which calls the running program makes, so all exemptions are granted.
+            // One exemption depends on the program: MADV_FREE may drop a dirty bit. We do not know which calls the
+            // running program makes, so all exemptions are granted.
             ruleChecker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
         }
         return ruleChecker;
@@ -141,7 +141,7 @@ final class SlicedMmuRules {
         return breach;
     }
 
-    /** The rules that were broken without known harm. They are not failures, but the user is asked to review them. */
+    /** The broken rules that are not failures, and only ask the user for a review. */
     List<String> rulesForReview() {
         return rulesForReview;
     }

@@ -29,7 +29,7 @@ final class TraceJudge {
     /** The kernel instructions that have run. The runner owns this set, and each judged trace is added to it. */
     private final BitSet coverage;
 
-    /** The names of the broken page table and TLB rules that do no known harm. They ask for review, but fail no run. */
+    /** The names of the broken page table and TLB rules that only ask for review, and fail no run. */
     private final Set<String> rulesForReview = new TreeSet<>();
 
     /**
@@ -61,8 +61,8 @@ final class TraceJudge {
     }
 
     /**
-     * If the kernel has stopped in the middle of the program, returns the number (from 1) of the first call that has no
-     * result. Otherwise returns {@link Failure#NO_CALL}.
+     * If the kernel has stopped in the middle of the program and nothing else has failed, returns the number (from 1)
+     * of the first call that was not judged. Otherwise returns {@link Failure#NO_CALL}.
      */
     private static int callToBlameForCrash(Program program, Outcome outcome) {
         Trace.End end = outcome.trace().end();
@@ -96,7 +96,7 @@ final class TraceJudge {
      */
     private @Nullable Failure findCrashOrBreach(Trace trace, int callToBlame, Monitoring monitoring) {
         trace.addCoverageSincePauseTo(coverage);
-        // vms.symbols() may reset the VM. So it is inside a lambda, which runs only if a crash has a stack to print.
+        // vms.symbols() may reset the VM. So it is inside a lambda, which runs only for a stall that spins.
         Failure crash =
                 Crashes.find(trace, callToBlame, addresses -> vms.symbols().stack(addresses));
         rulesForReview.addAll(monitoring.rules().forReview());

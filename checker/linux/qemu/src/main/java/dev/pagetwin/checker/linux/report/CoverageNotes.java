@@ -81,7 +81,7 @@ public final class CoverageNotes {
         report.places(Status.EXEMPT).forEach(place -> summary.note(Topic.UNCOUNTED, place));
     }
 
-    /** Notes that the patch changes memory barriers, which a guest under QEMU cannot test. */
+    /** Notes that the patch changes barriers or marked accesses, whose ordering QEMU cannot test. */
     public static void reportChangedOrdering(KernelSummary summary, ChangedOrdering ordering) {
         summary.addCaveat(ordering.message());
         ordering.changes()

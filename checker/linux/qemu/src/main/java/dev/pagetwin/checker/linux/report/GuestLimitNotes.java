@@ -37,7 +37,7 @@ public final class GuestLimitNotes {
         // Each has the name of a skipped test, and as its message the reason for skipping it.
         List<UnmetNeeds> skips = new ArrayList<>();
         // The kernel saves the MTE tags of a swapped-out page in a kmalloc object. A leak of these objects shows only
-        // if the kernel counts slab objects.
+        // if the kernel counts slab objects exactly.
         if (!kernel.countsSlabs()) {
             skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
         }

@@ -34,7 +34,7 @@ public final class KernelCexPage {
      * The row of the table for one step.
      *
      * @param remarks the changes to VMAs, or why no memory pages are listed
-     * @param lines the memory pages that the step has changed
+     * @param lines the memory pages that the step has changed; for the last step, all pages in use
      * @param firstDifference whether the patched kernel and the base first differ after this step
      */
     private record StepRow(
@@ -197,7 +197,7 @@ public final class KernelCexPage {
                 number++;
             }
             int lastCall = number - 1;
-            // The pages that the step has changed; null if no page was read after this step.
+            // The pages to show; null if no page was read after this step.
             List<StateTable.PageRow> pages = table.rowsByLastCall().get(lastCall);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = VmaChanges.between(before, after);

@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param behaviourChanges those of the {@code tests} that report a behaviour change without failing the run; null if
  *     nothing was compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
- * @param coverage which changed lines have run; null without a series
+ * @param coverage which changed lines have run; null without a series, or if the coverage is unknown
  * @param search the description of the search for failures; null if the command made no search
  * @param counters the statistics that end the complete report, by their labels
  * @param passMessage what a PASS says, such as {@code no new failure}

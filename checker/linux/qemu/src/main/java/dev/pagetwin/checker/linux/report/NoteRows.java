@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lays out the notes (single sentences) of a {@link KernelReport} as text. Each {@link Topic} has a row, with its label
+ * Lays out the notes of a {@link KernelReport} as text. Each {@link Topic} has a row, with its label
  * at the left:
  *
  * <pre>

@@ -19,7 +19,7 @@ final class PageLines {
      * One line of the table.
      *
      * @param pages names the range of pages; empty in a "patch" line, since the "base" line above it names the range
-     * @param kernel "base", "patch" or "both"
+     * @param kernel "base", "patch" or "both"; always "both" if there is no base
      */
     record Line(String pages, String kernel, List<PageCell> cells) {}
 

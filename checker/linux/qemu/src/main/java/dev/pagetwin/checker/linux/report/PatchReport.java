@@ -44,7 +44,7 @@ public record PatchReport(Series series, RunContext context) {
 
     /**
      * Explains the failure of a program, and gives the result the location of a changed line. If the result has a
-     * counterexample file, the report and the reproducer are written next to that file.
+     * counterexample file and there is a reproducer, the report and the reproducer are written next to that file.
      *
      * @param cex the counterexample: the failure, and the programs that cause it
      * @param pages the state of the memory pages after each system call, with and without the series

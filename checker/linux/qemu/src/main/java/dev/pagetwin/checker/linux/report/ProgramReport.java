@@ -90,7 +90,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 > OUTPUT_LINES_SHOWN;
     }
 
-    /** How the program ended on the base, and its output there if that differs. */
+    /** How the program ended on the base, and its output there if that differs and may be shown. */
     public List<String> describeBase() {
         Execution onBase = judgement.onBase();
         if (onBase == null) {
@@ -172,7 +172,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         return directory.resolve(stem.substring(0, Math.min(stem.length(), MAX_STEM_LENGTH)) + ".log");
     }
 
-    /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
+    /** The whole output, the kernel log, the kernel's failures, and the {@link #differingOutputOfBase}. */
     public String completeOutput() {
         List<String> lines = new ArrayList<>(outputLines(judgement.onTested()));
         lines.addAll(kernelLogLines());

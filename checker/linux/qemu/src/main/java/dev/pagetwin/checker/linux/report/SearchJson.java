@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param transitions the number of transitions; a transition is one call made in one state
  * @param ranPatch the number of transitions that have run code that the patch changes
  * @param compared the number of transitions that were compared in full with the unpatched kernel
- * @param behaviourChanges the differences from the unpatched kernel; null if nothing was compared
+ * @param behaviourChanges the differences from the unpatched kernel; null if there is no such kernel, or if the search
+ *     was cut short
  */
 record SearchJson(
         List<StrategyJson> strategies,

@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     {@link #NO_DEPTH} for {@code linux check}
  * @param comparison the confirmed differences from the base. Every finished search has this, even without a base. So
  *     null means that a failure or an interrupt has cut the search short
- * @param areAllFailuresKnown whether each failure of the search also occurs on the base, or is on a list of known bugs
+ * @param areAllFailuresKnown whether triage has excused every failure, for example because the base has it too
  * @param failuresOfBase the failures that only the base has shown
  */
 public record SearchReport(

@@ -15,7 +15,7 @@ final class TerminalNotes {
 
     private TerminalNotes() {}
 
-    /** After a patch has passed, drops the notes that would be the same for any patch. */
+    /** After a patch has passed, drops the details and the notes that would be the same for any patch. */
     static List<Note> afterPatchPassed(List<Note> notes) {
         return notes.stream()
                 .filter(note -> note.relevance() == Relevance.THIS_RUN)

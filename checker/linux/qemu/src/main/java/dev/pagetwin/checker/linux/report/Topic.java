@@ -27,7 +27,7 @@ public enum Topic {
     /** Hardware rules that the kernel broke without any known harm. A person should review them. */
     REVIEW,
 
-    /** Changed code that did not run. */
+    /** Changed code that did not run, advice on how to reach it, and changes of memory ordering. */
     UNTESTED,
 
     /** Failures of the base that the patch removes. */
@@ -52,7 +52,7 @@ public enum Topic {
     SERIES,
     /** The config with which the kernel was built. */
     CONFIG,
-    /** The kernel's release and page size. */
+    /** The kernel's release and page size, or that the kernel was not built or not booted. */
     KERNEL,
     /** News from inside the VM: the memory options in force, and errors of our test program there. */
     GUEST,
@@ -99,7 +99,7 @@ public enum Topic {
     PROMISES,
     /** The saved counterexamples that a search could not replay, and why. */
     REPLAYED,
-    /** The files that were written. The row has no label and is not wrapped, so that paths stay whole. */
+    /** The files that were written, or could not be. The row has no label and is not wrapped, to keep paths whole. */
     FILE;
 
     public String label() {

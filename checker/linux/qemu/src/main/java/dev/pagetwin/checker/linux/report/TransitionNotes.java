@@ -71,7 +71,7 @@ final class TransitionNotes {
     /**
      * Notes how many transitions have failed.
      *
-     * @param areAllFailuresKnown whether each failure also occurs on the base, or is on a list of known bugs
+     * @param areAllFailuresKnown whether triage has excused every failure, for example because the base has it too
      */
     void noteFailures(boolean areAllFailuresKnown) {
         // A failure is kept private if it may be a security bug.

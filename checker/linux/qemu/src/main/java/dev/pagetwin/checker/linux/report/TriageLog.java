@@ -61,7 +61,10 @@ public final class TriageLog {
         };
     }
 
-    /** Says whether the base had the failure. "Unfinished" means that the budget or an interrupt ended the attempt. */
+    /**
+     * Says whether the base had the failure. "Unfinished" means that the budget or an interrupt ended the attempt, or
+     * that a run did not get far enough to tell.
+     */
     private static String answer(Attempt.Answer answer) {
         return switch (answer) {
             case FAILS -> "fails too";

@@ -34,7 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Otherwise get the index, and prepare the <em>main search</em>, which starts afresh from the index.
  * </ol>
  *
- * <p>The early search runs even if the index is cached, since the report must not depend on the cache.
+ * <p>The early search runs even if the index is cached, since the report must not depend on the cache. A further
+ * search, such as the one with lockdep, has no early search.
  *
  * <p>A <em>transition</em> is one call in one state of memory. It is given as the {@link State} after the call, which
  * consists of a start state and the calls made from there.

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Debugger {
     /**
      * The source files of memory management, such as {@code mm/swapfile.c} and {@code arch/arm64/kernel/mte.c}. Unless
-     * the user names other files, each of these is recompiled with debug information if the program runs code from it.
+     * the user names other files, a C file among these gets debug information if the program runs code from it.
      */
     private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
@@ -67,8 +67,8 @@ public final class Debugger {
     }
 
     /**
-     * Returns a failed result with the kernel log added. The result's details list the failing program's calls, and
-     * this replaces that list by a list with the log messages in between.
+     * Returns a failed result with the kernel log added, unless the bug is withheld. The result's details list the
+     * failing program's calls, and this inserts the log messages between them.
      */
     TestResult withKernelLog(TestResult test, Bug bug) {
         Finding finding = bug.finding();

@@ -29,7 +29,7 @@ import java.util.Locale;
  * @param features what the tested kernel has reported about itself, such as its release and its page size
  */
 public record FailureReporter(KernelTarget target, Capabilities features, RunContext context) {
-    /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
+    /** The result of a bug that has no file yet. Unless the bug is known, this writes its counterexample. */
     TestResult resultWithCounterexample(Bug bug) {
         Finding finding = bug.finding();
         TestResult test = resultWithoutFile(fileNameStem(finding), bug);

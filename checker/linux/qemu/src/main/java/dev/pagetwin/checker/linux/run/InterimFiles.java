@@ -17,7 +17,7 @@ import java.util.TreeSet;
  * <ol>
  *   <li>{@link #save} writes {@code NAME-unshrunk.cex} before the judge starts to shrink the failure.
  *   <li>{@link #found} replaces that by {@code NAME-interim.cex} once the failing program is shrunk, unless the failure
- *       is a known bug.
+ *       is a known bug or repeats an earlier bug.
  *   <li>When the search ends, the caller writes the final counterexample, and calls {@link #deleteAndReturnRemaining}.
  * </ol>
  */

@@ -192,7 +192,7 @@ public final class KernelReplay {
     private void reportBehaviourChange(KernelInput.Calls input, boolean noFunctionalChange, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
-        // A value is null if the program has stopped before its end on that kernel.
+        // A value is null if the program fails on that kernel, or lacks the recorded call.
         String patchedValue = Change.valueOn(runner.image(), change);
         // Without a base, compare the value with itself, so that no difference is reported.
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);

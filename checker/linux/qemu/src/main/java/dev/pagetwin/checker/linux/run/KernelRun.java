@@ -27,22 +27,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The state of one command on a booted kernel. {@link KernelBoot} creates this record and passes it to the command: a
- * search, a replay or the user's tests. The command adds results to the summary as it goes, so that they survive if
- * QEMU fails later. The collections in this record start empty, and the command fills them too.
+ * search, a replay, a shrink or the user's tests. The command adds results to the summary as it goes, so that they
+ * survive if QEMU fails later. The collections from {@code reportedBugs} on start empty, and the command fills them
+ * too.
  *
  * @param target the kernels to test, and the options of the command
  * @param summary receives the results and the lines of the report
  * @param runner runs programs on the kernel under test
  * @param base runs programs on the base, which is the kernel without the patch under test; null if there is no base
  * @param features what the kernel under test supports
- * @param knownSignatures identify the failures that the kernel is known to have
+ * @param knownSignatures identify the failures that the lists of known bugs name. With a patch, the lists of all
+ *     releases are used by default
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
  * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after
  *     each call
- * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
- *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
+ * @param samplePrograms the programs of the regressions, samples from litmus tests, and a few programs for each path
+ *     through the patch. Lines that the patch deletes exist only in the base, so these programs later run there to
+ *     measure the coverage of those lines
  * @param callsReachingPatch the tested system calls that ran changed code and did something new. A call is represented
  *     by the {@link State} after it, which includes the way to get there
  * @param ranOnBase the base's instructions that have run, for the coverage of deleted lines

@@ -27,7 +27,7 @@ public record KernelShrink(KernelRun run) {
     /**
      * Shrinks the failing program of a counterexample, and writes the result to the output directory.
      *
-     * @param file where {@code input} was read from; the output gets the same file name
+     * @param file where {@code input} was read from; the output gets the same file name, unless that is {@code -}
      * @throws BadInput if the input records no failure, but only an allowed difference from the base; or if it records
      *     a regression against the base, and there is no base
      */

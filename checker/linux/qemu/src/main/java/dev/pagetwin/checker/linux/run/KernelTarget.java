@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * or {@code replay}. Each boots the image through {@link KernelBoot}, does its work, and returns the report.
  *
  * <p>If the user gives a source tree and a patch, the package {@code tree} builds the images and runs the commands. It
- * uses this record only to describe the images.
+ * uses this record only to pass on the images and the options.
  *
  * @param vm the VM configuration for the kernel under test
  * @param base the VM configuration for the kernel without the patch; null unless a patch to a source tree is tested

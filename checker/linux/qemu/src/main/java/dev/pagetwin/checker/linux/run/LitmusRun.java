@@ -32,7 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each choice of their values is one case of the test.
  *
  * <p>To <em>sweep</em> a kernel is to run every case on it, and to collect the outcomes ({@link Sweep}). A case with
- * racing calls runs many times, preempted at one point after another. A case also runs once for each injected fault.
+ * {@code delay=*} runs many times, preempted at one point after another. A case with {@code fail-nth=*} runs many times
+ * too, with one allocation after another made to fail.
  *
  * <p>This class sweeps the kernel under test, and then the base (the kernel without the patch) if there is one.
  * {@link Triage} decides whether the failures are new. {@link LitmusReporter} then turns the outcomes into test
@@ -97,7 +98,7 @@ final class LitmusRun {
             triage.report(completed);
         }
         addKernelLogToNewBug(earlierResultCount);
-        // Report the failures that only the base has shown, since the patch may have fixed them.
+        // Report which failures of the base the patch has fixed.
         new FixedFailures(run).report(triage.baseFailures());
     }
 

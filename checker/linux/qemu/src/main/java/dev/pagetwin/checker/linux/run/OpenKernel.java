@@ -4,8 +4,8 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 
 /**
- * A kernel that is built and booted at its first run, and stays so until it is closed. No run affects the result of
- * another. Not thread-safe.
+ * A kernel that is booted at its first run, after a build if needed, and stays booted until it is closed. No run
+ * affects the result of another. Not thread-safe.
  */
 public interface OpenKernel extends AutoCloseable {
     /**

@@ -29,14 +29,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>with {@code --fail-fast} or in {@code explore}, at the first bug that fails the run;
  *   <li>with {@code --for}, when the time is up;
  *   <li>when no test is left; or
- *   <li>when its budget is used up, and {@link SearchExtension} sees no reason to go on.
+ *   <li>when its budget is used up. {@link SearchExtension} may raise the default budget of {@code --tree} once.
  * </ul>
  *
  * <p>Budgets are counted in steps. One step is the work of an average system call.
  *
- * <p>Every search goes through {@link #runToEnd}. Before that, {@link CheckPlanner} may call {@link #runEarlySearch}: a
- * short search that needs no slow preparation. If that finds a new bug, {@code runToEnd} is given the same search to
- * continue. Otherwise it is given a new one.
+ * <p>{@link KernelSearch} runs each search with {@link #runToEnd}. Before that, {@link CheckPlanner} may call
+ * {@link #runEarlySearch}: a short search that needs no slow preparation. If that finds a new bug or is interrupted,
+ * {@code runToEnd} is given the same search to continue. Otherwise it is given a new one.
  */
 final class SearchDriver implements Scheduler.Listener {
     /** The share of the remaining progress bar that an extension of the search takes. */

@@ -35,7 +35,8 @@ public record SearchSettings(
         @Nullable Cluster cluster,
         List<String> rerunInstructions) {
     /**
-     * The seed without {@code --seed}. The search that records which calls reach each kernel function always uses it.
+     * The seed without {@code --seed} and {@code --for}. The search that records which calls reach each kernel function
+     * always uses it.
      */
     public static final long DEFAULT_SEED = 0;
 

@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>They call {@link #report}, which adds the bugs to the run's summary.
  * </ol>
  *
- * <p>A bug is <em>known</em> if the base has it too or, without a base, if it is on a list of known bugs. It is
- * <em>new</em> if the judge has confirmed that it is not known. Any other bug is <em>unconfirmed</em>. A new bug fails
- * the run, unless the user's {@code --baseline} file accepts it.
+ * <p>A bug is <em>known</em> if the judge excuses it: usually because the base has it too or, without a base, because
+ * it is on a list of known bugs. It is <em>new</em> if the judge has confirmed that it is not known. Any other bug is
+ * <em>unconfirmed</em>. A new bug fails the run, unless the user's {@code --baseline} file accepts it.
  */
 final class Triage {
 
@@ -46,7 +46,7 @@ final class Triage {
     /** For each bug's failure, the name of the search strategy or litmus test that found it. */
     private final Map<Finding, String> foundBy = new HashMap<>();
 
-    /** The failures that only the base has shown. Of several with the same identity, the first is kept. */
+    /** The failures given to {@link #addFailureOfBase}. Of several with the same identity, the first is kept. */
     private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
 
     /** Whether a bug has been found that fails the run. */
@@ -134,7 +134,7 @@ final class Triage {
         return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !isWorseOnTested;
     }
 
-    /** Records a failure that only the base has shown. The patch may have fixed it. */
+    /** Records a failure that the base has shown. The patch may have fixed it. */
     void addFailureOfBase(Finding finding) {
         run.judge().noteFailureOnBase(finding);
         baseFailures.putIfAbsent(finding.failure().identity(), finding);
@@ -163,7 +163,7 @@ final class Triage {
                 .orElse(null);
     }
 
-    /** Failures of the base that the kernel under test has not shown on the same program, without duplicates. */
+    /** The recorded failures of the base, without duplicates. The kernel under test may have some of them too. */
     List<Finding> baseFailures() {
         return List.copyOf(baseFailures.values());
     }

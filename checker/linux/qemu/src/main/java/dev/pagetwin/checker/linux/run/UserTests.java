@@ -23,9 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The user's own tests, as given to {@code linux run} or {@code linux check --run}. There are two kinds: litmus tests
- * (short lists of system calls, run by {@link LitmusRun}) and programs in C. The tests are {@link #read} before the
- * kernel is built, so that mistakes in them show early. Then the programs are compiled, and all tests run on a booted
- * kernel.
+ * (short lists of system calls, run by {@link LitmusRun}) and programs, in C or as arm64 binaries. The tests are
+ * {@link #read} before the kernel is built, so that mistakes in them show early. Then the programs are compiled, and
+ * all tests run on a booted kernel.
  *
  * @param exhaustive whether a racing call that a litmus test marks with {@code delay=*} is preempted at every
  *     instruction, and not only at a sample of them

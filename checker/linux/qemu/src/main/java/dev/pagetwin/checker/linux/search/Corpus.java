@@ -156,7 +156,7 @@ public final class Corpus {
         return differingStates;
     }
 
-    /** Whether this call has already been tested in this state. */
+    /** Whether the {@link TransitionLog} has a test of this call in this state. */
     public boolean hasTested(State from, Move move) {
         return log.contains(from, move);
     }
@@ -173,6 +173,7 @@ public final class Corpus {
 
     /**
      * Returns how near this call has ever come to the patch, whatever the state, the process and the range of pages.
+     * Transitions that {@link Transition#hasDifferences have differences} do not count.
      */
     public Distance nearestDistanceOf(Move move) {
         return patchProgress.nearestDistanceOf(move);

@@ -19,7 +19,7 @@ public enum Counter {
     CHECKED_FOR_PAGING("programs checked for the rules on reclaim and mlock"),
     PAGING_BROKEN_ON_BASE("programs in which the base breaks one of those too"),
 
-    /** The calls in which fault injection stopped at its limit, with further allocations left to fail. */
+    /** The jobs of fault injection that stopped at their limit, so that their call may have more points to fail. */
     CAPPED("calls with more to inject"),
     OVERLAPPED("schedules whose calls overlapped"),
     PREEMPTED_TWICE("schedules with two preemptions"),

@@ -18,11 +18,11 @@ public enum CounterGroup {
     REVIEW,
     /** Jobs in which the executor had an error between programs, by its text. */
     EXECUTOR_ERROR,
-    /** Programs that those rules have judged, by the break-before-make level that their CPU reports. */
+    /** Runs that the TLB and tag rules have judged, by the break-before-make level that their CPU reports. */
     BBM_LEVEL,
     /** Checks of invariants, by the name of the invariant. */
     INVARIANT,
-    /** Calls that have passed, by the promise of the ABI that they test. */
+    /** Judged calls, by the promise of the ABI that they test. For hibernation, the successful resumes. */
     PROMISE,
     /** The failures in the programs of each promise. */
     BROKEN_PROMISE,

@@ -112,7 +112,7 @@ public final class DifferingStates {
      */
     void add(PageDifference difference) {
         State state = difference.after();
-        // The state continues a chain if the kernels differed before its last call already.
+        // The state continues a chain if the state before its last call has been queued.
         DifferingState previousInChain = state.moveCount() == 0 ? null : everQueued.get(state.beforeLastMove());
         if (previousInChain != null) {
             rememberIfDifferenceChanged(previousInChain, difference);
@@ -224,8 +224,8 @@ public final class DifferingStates {
     // What the differences have shown, as hints for planning further tests.
 
     /**
-     * Returns the states that start a chain, and differ in a new way. Their last call is taken to be the cause of the
-     * difference. The list only grows.
+     * Returns the states that start a chain, and have a new difference or a known one on a new kind of page. Their last
+     * call is taken to be the cause of the difference. The list only grows.
      */
     public List<DifferingState> causes() {
         return causes;

@@ -120,7 +120,7 @@ public record JobResult(
 
     /**
      * A group of {@code count} runs of a litmus test with the same outcome, {@code answer}. The program and the code
-     * come from the first run of the group.
+     * come from the first run of the group. A run that has failed or ended early is a group with a count of 0.
      */
     public record RunsWithOutcome(Program program, RunOutcome answer, int count, Code code) {
         public RunsWithOutcome plus(int more) {

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The programs run one after the other in the same boot, each until its processes have exited.
- *   <li>The kernel's leak counters, such as the objects in each slab cache, are read once for the whole batch.
+ *   <li>The kernel's leak counters, such as the objects in each slab cache, are read after the whole batch. While
+ *       they grow, the batch is repeated for a few more readings.
  *   <li>If a counter has grown, or the kernel crashes after the programs have ended, a {@link CulpritSearch} repeats
  *       the programs to find out which of them is to blame.
  * </ol>

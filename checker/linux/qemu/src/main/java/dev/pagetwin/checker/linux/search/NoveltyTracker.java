@@ -82,7 +82,7 @@ final class NoveltyTracker {
         boolean concernsPatch =
                 transition.enteredChangedFunction() || transition.ranPatch() || transition.hasDifferences();
         if (!concernsPatch) {
-            // Outside the patch, only new code counts as a new path.
+            // Outside the patch, the only novelty is new code, which counts as a new path.
             return ranNewCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
 

@@ -6,9 +6,10 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 /**
  * How much work a search for kernel bugs may do, and the constants by which that work is divided.
  *
- * <p>Work is counted in <em>steps</em>. One step is about the cost of an average system call in the guest. Steps derive
- * from guest instructions and not from time, so a search does the same on a fast machine and on a slow one. The search
- * spends its steps on <em>jobs</em>, which are batches of tests from a test generator ({@link Source}).
+ * <p>Work is counted in <em>steps</em>. One step is about the cost of an average system call, including the host's
+ * request to the guest. Steps derive from guest instructions and not from time, so a search does the same on a fast
+ * machine and on a slow one. The search spends its steps on <em>jobs</em>, which are batches of tests from a test
+ * generator ({@link Source}).
  *
  * @param steps the limit for the jobs, including the examination of their failures. The last job may exceed it. The few
  *     generators that do not {@link Source#steersSearch steer the search} run on top of this limit
@@ -18,10 +19,10 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 public record SearchBudget(long steps, long extended) {
     public static final SearchBudget UNLIMITED = of(Long.MAX_VALUE);
 
-    /** The default for testing a patch. */
+    /** The default for testing a source tree, with or without a patch. */
     public static final SearchBudget FOR_PATCH = new SearchBudget(36_000, 75_000);
 
-    /** The default for testing a whole kernel. */
+    /** The default for testing a kernel image. */
     public static final SearchBudget FOR_KERNEL = of(100_000);
 
     /** The steps after which a typical job starts no further test. Some kinds of job get a multiple of this. */
@@ -33,7 +34,7 @@ public record SearchBudget(long steps, long extended) {
      */
     private static final int JOBS_BEFORE_TWO_CPUS = 12;
 
-    /** The steps before the first slow test, such as hibernation. Such a test has to boot a larger guest. */
+    /** The steps before the first slow test, such as hibernation, unless the user asks for these tests. */
     public static final int BEFORE_SLOW_PATHS = 10_000;
 
     /**
@@ -80,7 +81,7 @@ public record SearchBudget(long steps, long extended) {
         return Math.min(steps, FOR_PATCH.steps) / BEFORE_INDEX_DIVISOR;
     }
 
-    /** The budget for building the index. It is larger, since an index is built only once for each unpatched kernel. */
+    /** The budget for building the index. It is usually larger, since one index serves many searches. */
     public SearchBudget forIndex() {
         return of(Math.min(steps, MAX_INDEX_STEPS / INDEX_FACTOR) * INDEX_FACTOR);
     }

@@ -5,7 +5,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A generator of jobs for the {@link Scheduler}. A source only plans: it neither judges failures nor reports them. Its
- * jobs may depend only on its random seed and on earlier results, so that a search can be repeated exactly.
+ * jobs must depend only on its random seed and on earlier results, so that a search can be repeated exactly.
  */
 public interface Source {
     /** Returns the next job, or null if there is none until more is known. Earlier jobs may still be running. */

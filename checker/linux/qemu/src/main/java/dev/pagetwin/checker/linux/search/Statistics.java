@@ -95,7 +95,7 @@ public final class Statistics {
     private void addMmuChecks(Outcome outcome) {
         MmuTrace mmu = outcome.trace().mmu();
         if (!mmu.events().isEmpty()) {
-            // Count the program under the break-before-make level that its CPU reports.
+            // Count the run under the break-before-make level that its CPU reports.
             add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);
         }
         MmuChecks checks = outcome.monitoring().rules();

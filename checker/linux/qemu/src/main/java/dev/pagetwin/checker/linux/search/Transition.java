@@ -128,7 +128,7 @@ public record Transition(
         return new Transition(from, move, program, checkedReach, steps, checkedResult, observedPages, foundDifferences);
     }
 
-    /** Whether the call was compared with the kernel without the patch, and behaved differently there. */
+    /** Whether a full comparison has found that the call behaves differently on the kernel without the patch. */
     public boolean hasDifferences() {
         return !differences.isEmpty();
     }

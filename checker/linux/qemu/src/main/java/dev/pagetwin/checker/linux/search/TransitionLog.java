@@ -48,7 +48,7 @@ final class TransitionLog {
         return later.result().compareTo(earlier.result()) > 0 ? later : earlier;
     }
 
-    /** Whether a call has been tested in a state. */
+    /** Whether a test of this call in this state has been kept. */
     boolean contains(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }

@@ -67,7 +67,7 @@ public final class Worker implements Stop {
      * Runs a job. If QEMU fails after the job has found a kernel failure, that finding is still returned, with QEMU's
      * error in the result.
      *
-     * @throws GuestException if QEMU fails
+     * @throws GuestException if QEMU fails before the job has found a failure
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     public JobResult run(Job job) {
@@ -224,8 +224,8 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Runs an outcome's program on the base too, and reports any <em>regression</em>: a call that works only on the
-     * base. Does nothing if there is no base, or if the outcome shows that no regression is possible.
+     * Runs an outcome's program on the base too, and reports any <em>regression</em>: something that works only on the
+     * base. Does nothing if there is no base, or if the outcome shows no sign of a regression.
      */
     public void checkForRegression(Outcome onTested) {
         MeteredKernel baseKernel = base;
@@ -236,7 +236,7 @@ public final class Worker implements Stop {
         }
     }
 
-    /** Reports a regression, which is a call that works only on the base, if the outcomes show one. */
+    /** Reports a {@link Regression} if the outcomes show one. */
     public void checkForRegression(Outcome onTested, Outcome onBase) {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.findBetween(onBase, onTested);

@@ -49,7 +49,7 @@ public sealed interface Attempt {
 
     /**
      * The ways to look for a failure on the base. {@link Judge} tries the first two, and {@link BaseInquiry} the
-     * others.
+     * others. {@link Regressions} tries only {@code OTHER_FRAMES}.
      */
     enum Question {
         /** Does the base fail on the unchanged programs? */

@@ -56,7 +56,7 @@ final class BaseInquiry {
 
     /**
      * Asks the questions in order, the cheap ones first. Each returns a judgement if it settles the matter, and is
-     * empty otherwise. The last question, {@link NearbyInquiry}, tries programs with one call added, dropped or moved.
+     * empty otherwise. The last question, {@link NearbyInquiry}, tries programs that differ by one edit.
      */
     TriageResult judge() {
         Judgement judgement = tryMoreRepetitions()
@@ -103,7 +103,7 @@ final class BaseInquiry {
 
     /**
      * Looks whether the base fails on the same programs in another way. Each failure has a source, the check that has
-     * noticed it, such as the check of observed values or of page tables. If the base does fail:
+     * noticed it, such as the check of observed values or of page tables. If the base fails, other than by a leak:
      *
      * <ul>
      *   <li>The patch is blamed if the base does not support one of the calls.

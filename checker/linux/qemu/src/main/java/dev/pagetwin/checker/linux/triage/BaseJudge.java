@@ -98,7 +98,7 @@ final class BaseJudge {
             // program passed on the base only because its other calls hid the bug there.
             return excuseAsSameOnBase(shrunk);
         }
-        // Shrinking has turned the failure into a bug that the base has too. Start again, and this time keep only the
+        // Shrinking may have turned the failure into another bug, which the base has. Start again, and keep only the
         // candidates that do not fail on the base. That is slower.
         rememberBugOfBase(shrunk.signature(), shrunk);
         Finding failingOnlyWithPatch = shrink(repeated, candidate -> !candidate.failsAlikeOn(base), log);
@@ -111,7 +111,7 @@ final class BaseJudge {
 
     /**
      * Judges a failure with a {@link BaseInquiry}, which runs variants of the programs on the base. The inquiry is
-     * skipped if the base is known to have such a bug, and the programs run no line that the patch changes.
+     * skipped if the base is known to have such a bug, and neither the programs nor the boot run a changed line.
      */
     Judgement inquire(Finding finding, List<Attempt> log) {
         progress.showTryingBase();
@@ -142,8 +142,8 @@ final class BaseJudge {
     }
 
     /**
-     * Whether the programs run an added line on the patched kernel, or a deleted line on the base. True if the changed
-     * lines are not known.
+     * Whether the programs or the boot run an added line on the patched kernel, or a deleted line on the base. True if
+     * {@link #changedCode} is empty.
      */
     private boolean runsChangedLines(Finding finding) {
         if (changedCode.isEmpty() || executes(patched, finding, changedCode)) {
@@ -155,8 +155,8 @@ final class BaseJudge {
     }
 
     /**
-     * Whether the programs execute any of these instructions. The failure may be a crash in the leak check, while that
-     * reads a file such as {@code /proc/slabinfo}. Then the instructions that read the file count too.
+     * Whether the programs or the boot execute any of these instructions. If the kernel has crashed while the leak
+     * check read a file such as {@code /proc/slabinfo}, the instructions that read the file count too.
      */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
         if (runner.coverageOf(finding.programs()).intersects(code)) {

@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
  */
 public final class BaselineCheck {
     /**
-     * The titles that can have prerequisites. The title of a crash or of a user's test is not among them. It is free
-     * text, in which "with" is an ordinary word.
+     * The titles whose prerequisites are checked. The title of a crash or of a user's test is not among them. It is
+     * free text, in which "with" is an ordinary word.
      */
     private static final String TITLE = "(?:lost|wrong|leaked) [^:]+?" // "lost data"
             + "|process died"

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * shortcuts first:
  *
  * <ol>
- *   <li>A suspected leak is dropped if the full leak check does not confirm it.
+ *   <li>A suspected leak is normally dropped if the full leak check does not confirm it.
  *   <li>A failure is recorded as known if a cheap check shows that, for example because the unpatched kernel has it
  *       too.
  *   <li>A failure is normally just counted if enough failures with its title have been judged to be new.
@@ -67,8 +67,8 @@ public final class Bugs {
     }
 
     /**
-     * Adds the failures of one run. Stops after the first failure that is not a known bug. One leak often raises
-     * several of the kernel's counters, each of which is a failure, so the later failures would add nothing.
+     * Adds the failures of one run. Stops after a crash, or after the first failure that is not a known bug. One leak
+     * often raises several of the kernel's counters, each of which is a failure, so the later ones would add nothing.
      *
      * @param before the programs that ran before {@code program}, in the same boot
      * @return the bug of the last failure that was added, or null if there is none

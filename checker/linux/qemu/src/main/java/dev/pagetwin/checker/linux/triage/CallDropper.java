@@ -36,8 +36,8 @@ final class CallDropper {
     }
 
     /**
-     * Drops the calls that the {@link CallTable} marks as slow. This is done early, because one slow call would cost as
-     * much as all other calls together in each later run.
+     * Drops the calls that the {@link CallTable} marks as slow. This is done early: in each later run, a slow call
+     * would cost as much as many other calls.
      */
     void dropSlowCalls() {
         List<Step> steps = new ArrayList<>(current.program().steps());

@@ -12,9 +12,9 @@ import java.util.function.UnaryOperator;
 
 /**
  * Makes the calls and settings of a failing test program simpler, for the {@link Shrinker}. For example, a racing call
- * on eight pages may become an ordinary call on one page. A call is dropped only if an edit leaves its behaviour
- * undefined. The {@code try} methods of the {@link ShrinkingCase} run an edited program, and adopt it as the current
- * program if it still fails.
+ * on eight pages may become an ordinary call on one page. Dropping calls is the job of {@link CallDropper}.
+ * The {@code try} methods of the {@link ShrinkingCase} run an edited program, and adopt it as the current program if it
+ * still fails.
  *
  * <p>A program is a list of calls, which are system calls and memory accesses. Its settings are the arguments of one
  * more {@link Call}, the <i>setup</i>. {@code call.with(arg, value)} returns a changed copy of a call, and has no
@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 final class CallSimplifier {
     /**
      * The arguments that say where or when a call acts: its delay, its first page, the page to which it moves memory,
-     * and the child that it forks. Resetting them would change the call's meaning, and not simplify it.
+     * and the child that it forks. Resetting one in a single call would change that call's meaning, not simplify it.
      */
     private static final Set<Arg> WHERE_AND_WHEN = Set.of(Arg.DELAY, Arg.VA, Arg.TO, Arg.CHILD);
 

@@ -17,8 +17,8 @@ import java.util.List;
  * @param baseBugs the bugs that the base is already known to have
  * @param finding the failure, with the programs that cause it
  * @param trimmed the same finding, with the program cut off after the failing call, unless the kernel has crashed
- * @param leakReadings how many times the run of a variant reads the kernel's counters to look for a leak; 0 for a crash
- *     that shows without that. Ignored if the failure belongs to a call
+ * @param leakReadings how often a counter must grow in the run of a variant to count as a leak; 0 for a crash
+ *     that shows without a leak check. Ignored if the failure belongs to a call
  */
 record DisputedFailure(
         Runner patched,

@@ -37,7 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>If there is no base, the runs on it are replaced by a lookup of the shrunk failure in the <i>baseline</i>, a file
- * that lists known bugs.
+ * that lists known bugs. If there is a base, a failure that counts only if the base does better goes to
+ * {@link Regressions} instead of these steps.
  *
  * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
@@ -138,7 +139,7 @@ public final class Judge {
 
     /**
      * Whether a suspected leak is a false alarm of the short leak check, which watches the kernel's counters over a few
-     * runs of a program. Some counters also count cached objects, and so grow for a few runs on a correct kernel. For
+     * runs of a program. Most counters can also grow for a few runs on a correct kernel, as when a cache fills. For
      * such a counter, this method makes the full leak check, and returns true if that finds no leak.
      */
     public boolean isFalseAlarmOfLeakCheck(Finding unshrunk) {

@@ -75,7 +75,7 @@ final class SameBugCheck {
 
     /**
      * Confirms {@link #failsOnBase} with a second run, in which {@code reproduceOn} does the full check for memory
-     * leaks. To save time, the first run had a short leak check at most.
+     * leaks if the failure names no call. To save time, the first run had a short leak check at most.
      */
     private boolean failsOnBaseWithFullLeakCheck(Program program) {
         return finding.withLastProgram(program).reproduceOn(base) != null;

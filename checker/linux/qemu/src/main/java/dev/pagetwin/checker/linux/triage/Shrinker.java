@@ -35,7 +35,7 @@ public final class Shrinker {
             Finding start,
             Predicate<Finding> isAcceptable,
             Predicate<Finding> looksKnown) {
-        // How often each run must read the kernel's leak counters; 0 if the failure shows without a leak check.
+        // The length of each run's leak check, which is made only if the failure names no call; 0 skips it.
         int leakReadings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
             Finding repeated = candidate.findIn(candidate.runOn(runner, leakReadings));

@@ -82,7 +82,8 @@ final class VariantInquiry {
     }
 
     /**
-     * Makes each allocation fail in turn, and counts how many of these runs have the leak. 0 if the failure is no leak.
+     * In each call that has a fail-nth, makes each allocation fail in turn. Returns how many of these runs have the
+     * leak, or 0 if the failure is no leak.
      */
     private long countLeakingErrorPaths(Runner runner, Finding leak) {
         if (!disputed.isLeak()) {
@@ -101,7 +102,7 @@ final class VariantInquiry {
             // check, which would mistake that growth for the leak.
             return Optional.empty();
         }
-        // Each disturbance runs another program first, which shifts the time and the free page frames.
+        // Each disturbance adds a sleep, and first runs another program that changes the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
         Finding disturbed = sweeps.findFirstEnforcingBudget(
                 Question.OTHER_FRAMES,

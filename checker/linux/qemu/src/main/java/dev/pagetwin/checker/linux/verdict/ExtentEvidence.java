@@ -26,7 +26,7 @@ public sealed interface ExtentEvidence extends Evidence {
      * the kernel. A program is <i>abandoned</i> if it ends early, so that it neither passes nor fails.
      *
      * @param judgedTests the number of tests that the search has run to a verdict
-     * @param programs the number of programs that were run, including those that were abandoned
+     * @param programs the number of transitions and random programs that were run, including abandoned ones
      * @param onlyReplays whether the search has only replayed saved counterexamples. There may be few such files, so a
      *     single test is then enough
      */
@@ -41,8 +41,8 @@ public sealed interface ExtentEvidence extends Evidence {
          * @param strategyRows the statistics of each strategy, which is one way of generating tests
          */
         public static SearchExtent of(Corpus corpus, List<Scheduler.StrategyTotals> strategyRows) {
-            // There are two kinds of program. Random programs are only counted. The others are listed as transitions:
-            // such a program leads to a known state, and tries one more call there.
+            // Two kinds of program count here: random programs and transitions. A transition's program leads to a known
+            // state, and tries one more call there.
             Statistics counts = corpus.total().statistics();
             List<Transition> transitions = corpus.transitions();
             long abandonedTransitions = transitions.stream()

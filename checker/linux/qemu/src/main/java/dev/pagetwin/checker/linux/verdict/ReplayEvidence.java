@@ -24,9 +24,9 @@ public sealed interface ReplayEvidence extends Evidence {
      * base, the kernel without the patch.
      *
      * @param recorded the change as the file describes it
-     * @param testedValue the value on the kernel under test; null if the program has ended early there
-     * @param baseValue the value on the base; null if the program has ended early there. Equal to {@code testedValue}
-     *     if there is no base
+     * @param testedValue the value on the kernel under test; null if the program fails there, or lacks the
+     *     recorded call
+     * @param baseValue the same for the base. Equal to {@code testedValue} if there is no base
      * @param noFunctionalChange whether the user has passed {@code --no-functional-change}, which forbids any
      *     difference
      */

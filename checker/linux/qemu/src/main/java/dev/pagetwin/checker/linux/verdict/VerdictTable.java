@@ -85,8 +85,8 @@ public final class VerdictTable {
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."));
 
     /**
-     * Failures of test programs. Triage repeats a failure and tries it on the base. Its rules excuse a failure that the
-     * base has too, or that the baseline lists.
+     * Failures of test programs. Triage repeats a failure and tries it on the base. Its rules may excuse the failure,
+     * for example because the base has it too or, if there is no base, because the baseline lists it.
      */
     private static final List<VerdictRow> FAILURE_ROWS = List.of(
             when(

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param name the name of a built-in design, or the name of a user's class with any parameters
  * @param classpath where a user's class is found
  * @param compare how strictly the design is compared with the specification
- * @param shipped the files of the class path, to be sent to the workers; null if they can read the files themselves
+ * @param shipped the files of the class path, to be sent to the workers; null unless {@link #shippedTo} added them
  */
 public record DesignName(
         @Nullable String bug,
@@ -64,7 +64,7 @@ public record DesignName(
 
     /**
      * Loads the design: that of the seeded bug if there is one, else a built-in design, else the user's class. Each
-     * worker process loads shipped classes only once.
+     * worker process caches the design of the latest shipment.
      *
      * @throws BadInput if the design's class cannot be loaded
      * @throws IllegalArgumentException if the seeded bug is unknown

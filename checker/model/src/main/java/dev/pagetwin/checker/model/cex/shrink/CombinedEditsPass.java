@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Shrinks a failing run by making three edits at once:
  *
  * <ol>
- *   <li>{@link #tryEachValue} changes an argument that is not an id. An <em>id</em> names a process, address, frame or
- *       slot.
+ *   <li>{@link #tryEachValue} changes an argument that is not an id. An <em>id</em> names an object, such as a
+ *       process or a frame.
  *   <li>{@link #tryEachIdReplacement} replaces one id by another.
  *   <li>{@link #tryEachRemoval} removes a step, and offers the result to {@link BestRun}.
  * </ol>

@@ -12,7 +12,7 @@ import java.util.List;
  *   <li>Run the cheap passes until none makes progress.
  *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link RareCalls}).
  *       After any progress, go back to 1.
- *   <li>Reorder the steps so that the steps of different system calls interleave as little as the failure allows.
+ *   <li>If the run is short, reorder it so that different system calls interleave as little as the failure allows.
  * </ol>
  *
  * <p>The result is deterministic. Shrinking it again changes nothing, unless the budget ran out.

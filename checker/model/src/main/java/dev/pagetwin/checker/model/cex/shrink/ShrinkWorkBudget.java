@@ -25,7 +25,7 @@ final class ShrinkWorkBudget {
     /** A step is <em>brief</em> if only quick checks follow it. Those checks cost about 1/16 of a full comparison. */
     private static final int BRIEF_STEPS_PER_COMPARISON = 16;
 
-    /** Each this many granules (tags) of a page add one unit to the work of a full comparison. */
+    /** A full comparison costs one more unit of work for every 16 granules (tags) that a page has. */
     private static final int GRANULES_PER_UNIT = 16;
 
     /** The implementation under test. */

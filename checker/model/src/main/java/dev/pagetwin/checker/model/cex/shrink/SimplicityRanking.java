@@ -41,7 +41,7 @@ final class SimplicityRanking {
     /** The argument that names the process of a step. */
     private static final String PROCESS = "mm";
 
-    /** The operations that only begin a call. For example, munmap is followed by one step for each PTE to clear. */
+    /** Operations that begin a call of several steps. For example, munmap is followed by a step for each PTE. */
     private static final Set<Class<? extends Op>> CALL_BEGINNINGS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 

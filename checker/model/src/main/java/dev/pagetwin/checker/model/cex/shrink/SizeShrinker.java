@@ -74,7 +74,7 @@ public final class SizeShrinker {
         this.stop = stop;
     }
 
-    /** Whether a run is large or long enough to need this class. */
+    /** Whether a run is large or long enough to need {@link #shrinkMachine}. */
     public static boolean appliesTo(Bounds bounds, int steps) {
         return steps > LONG_RUN || ModelSize.stateEntries(bounds) > TINY_ENTRIES || bounds.granules() > TINY_GRANULES;
     }
@@ -129,8 +129,8 @@ public final class SizeShrinker {
     }
 
     /**
-     * Runs the {@link Minimiser} on the result of {@link #shrinkMachine}, with a fresh budget. A run that is still
-     * longer than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
+     * Runs the {@link Minimiser} on the best run so far, with a fresh budget. A run that is still longer than
+     * {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
      * @throws Unsupported if the failure of a user's class does not repeat. Other designs throw {@code NotRepeated}
      */

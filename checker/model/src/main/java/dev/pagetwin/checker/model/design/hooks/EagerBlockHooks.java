@@ -12,8 +12,8 @@ import java.util.BitSet;
  *
  * <p>This design takes a block from the page allocator for the first page that needs it for tags, and releases the
  * block as soon as the last such page is freed. Before a block holds tags, its data cache lines must be cleaned. This
- * design cleans them only at boot, and after the block has held data. {@link LazyBlockHooks} makes the opposite
- * choices.
+ * design cleans them only at boot, and after the block has held data. {@link LazyBlockHooks} instead keeps an
+ * idle block, and cleans a block whenever it takes it.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any other call
 public final class EagerBlockHooks extends MteSwapTags implements TagStorageHooks {

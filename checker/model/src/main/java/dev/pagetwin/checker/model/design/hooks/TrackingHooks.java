@@ -23,9 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * design are its methods that core mm calls, as Linux calls an architecture's code.
  *
  * <p>This design inherits its handling of tags from {@link MteSwapTags}. In addition it keeps a <em>shadow copy</em> of
- * the page tables, the allocated frames and the swap slots, which it updates only from the arguments of its hooks.
- * After each step, the two {@code @Always} invariants compare that copy with the specification. So a missing hook call
- * or a wrong argument is a failure, even for a hook that arm64 does not need.
+ * the page tables, the allocated frames and the swap slots, which it updates from the arguments of its hooks. Only
+ * the few events without a hook are read from the specification. After each step, the two {@code @Always} invariants
+ * compare that copy with the specification. So a missing hook call or a wrong argument is a failure, even for a hook
+ * that arm64 does not need.
  *
  * <p>The shadow copy stores what a PTE points to as one number, the PTE's <em>target</em>:
  *

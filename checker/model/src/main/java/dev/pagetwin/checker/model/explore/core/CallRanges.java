@@ -13,8 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that a call in progress, such as munmap or fork, acts on the right addresses. This is part of checking the
  * full specification against {@link TaggedSwap}, the small specification (core) of swap. The core has only steps on
- * single PTEs, and knows no calls. So {@link SwapExplainer} adds two rules from this class: each step of the core lies
- * within the range of its call, and a call that ends has covered its whole range.
+ * single PTEs, and knows no calls. So {@link SwapExplainer} adds two rules from this class: an operation that names no
+ * address acts only within the range of its call, and a call that ends has covered its whole range.
  *
  * <p>In all methods, a null {@code call} means that the process is not in the middle of a call.
  */

@@ -133,7 +133,7 @@ public final class ContpteExplainer {
      * be alike, so the first write decides whether the PTEs are cleared, set or given other permissions.
      */
     private void takeWrites(List<Write> writes) {
-        // A racing store of another CPU shows only as a dirty bit in the old value of a write.
+        // A store of another CPU just before a write shows as a dirty bit in the old value of that write.
         for (Write write : writes) {
             storeIfDirty(write.address(), write.was());
         }

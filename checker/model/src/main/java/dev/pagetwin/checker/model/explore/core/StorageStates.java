@@ -50,8 +50,8 @@ public final class StorageStates {
         if (reservationInProgress != null) {
             Pfn folio = reservationInProgress.page();
             core.reserving().addAll(m.pagesOf(folio));
-            // The core's tagBlocks are the blocks that have been taken for tags. The machine does not record which of
-            // the folio's blocks the reservation has taken so far, so count a block as taken if it holds no data.
+            // The core's tagBlocks are the blocks that have been taken for tags. Each block of the folio counts as
+            // taken once it holds no data, even if the reservation has not reached it yet.
             for (Pfn block : m.blocks(folio)) {
                 if (m.empty(block)) {
                     core.tagBlocks().add(new Block(block));

@@ -34,7 +34,7 @@ public final class SwapExplainer {
     /** The sequences of core steps that the operation may take, as lists of step names. */
     private final List<List<String>> sequences;
 
-    /** The process that runs the operation. Null if the operation names no process, as in writeback. */
+    /** The process that the operation names. Null for an operation such as writeback, which names none. */
     private final @Nullable MmId mm;
 
     /** Whether the operation names the address that it acts on. */

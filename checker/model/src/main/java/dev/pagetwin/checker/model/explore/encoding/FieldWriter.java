@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * string records where each id is, so that {@link Canonicalizer} can renumber the ids later.
  */
 final class FieldWriter {
-    /** The width of a small value: an enum constant, a tag, a page's data, a folio order or a type code. */
+    /** The width of a small value, such as an enum constant, a tag, a page's data, a folio order or a type code. */
     static final int NIBBLE_BITS = 4;
 
     private final int idBits;

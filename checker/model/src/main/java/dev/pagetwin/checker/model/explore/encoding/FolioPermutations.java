@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Lists the valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
+ * Lists some valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
  * that differ only in their numbering (symmetry reduction).
  *
  * <p>A permutation lists the old numbers in their new order. Large folios must stay aligned and contiguous. So frames

@@ -33,10 +33,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Each method
- * {@code readX} reads what the encoder's {@code putX} writes. Java evaluates arguments from left to right, so a
- * constructor call reads its components in their order. An optional value is a flag of one bit, followed by the value
- * if the flag is set. Not thread-safe.
+ * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Java evaluates
+ * arguments from left to right, so a constructor call reads its components in their order. An optional value is a flag
+ * of one bit, and later the value if the flag is set. Not thread-safe.
  */
 public final class MachineDecoder {
     /** The state at boot. Decoding starts from its immutable maps, and derives new ones with {@code with}. */

@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The encoding is divided into <em>sections</em>, which {@link Canonicalizer} can reorder: one for each address
  * space, frame and swap slot, and a last one for the shmem file and the swap devices.
  *
- * <p>An optional value is written as one bit, followed by the value if there is one. {@code putPresence(value)} writes
+ * <p>An optional value is written as one bit, and later the value if there is one. {@code putPresence(value)} writes
  * that bit, and returns whether the value is non-null. In the maps of a state, {@code get} returns null for a missing
  * entry, and {@code at} is for entries that must exist.
  */
@@ -140,7 +140,7 @@ public final class MachineEncoder {
             out.putNibble(present.prot().ordinal());
             out.putFlags(present.tagged(), present.dirty());
             out.putNibble(present.age().ordinal());
-            // Whether the page still waits for RAM to hold its tags.
+            // Whether the PTE was made inaccessible because its page had no tag storage.
             out.putFlag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
             out.putNibble(TypeCodes.PTE_SWAP);

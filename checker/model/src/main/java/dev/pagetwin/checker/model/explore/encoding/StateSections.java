@@ -6,9 +6,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Gives {@link Canonicalizer} access to an encoded state, without decoding it. The state is a bit string with a
- * <em>section</em> for each address space, frame and swap slot, and one for the shmem file. The sections refer to each
- * other by <em>ids</em>, the numbers of address spaces, frames and slots. This class can hash a section while ignoring
- * its ids, and can copy the whole state with new ids.
+ * <em>section</em> for each address space, frame and swap slot, and one for the shmem file and the swap devices. The
+ * sections refer to each other by <em>ids</em>, the numbers of address spaces, frames and slots. This class can hash a
+ * section while ignoring its ids, and can copy the whole state with new ids.
  */
 final class StateSections {
     /** The width in bits of a tag, and of the number that stands for a page's data. */

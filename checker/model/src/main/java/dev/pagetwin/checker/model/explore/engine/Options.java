@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.explore.engine;
 import dev.pagetwin.checker.common.stop.Stop;
 
 /**
- * The settings of a search on threads. None affects state counts or traces.
+ * The settings of a search on threads. None affects the counts or the trace, unless it ends the search early.
  *
  * @param workers the number of threads
  * @param memory the bytes of states at which the search ends as incomplete; the heap should be twice as large

@@ -75,8 +75,8 @@ public final class Search {
     }
 
     /**
-     * Runs until all states are visited, a property is violated, memory is full or the search is cancelled. Call it
-     * once.
+     * Runs until all states are visited, a state or step violates a property, the limit on memory or states is reached,
+     * or the search is cancelled. Call it once.
      */
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {

@@ -38,7 +38,7 @@ public final class SentKeys {
     /** The number of keys that have been sent so far. It decides when the cache grows. */
     private long keysSent;
 
-    /** The highest level at which a cached key was sent, or -1. */
+    /** The level of the last {@link #beginLevel}, or -1. */
     private int highestLevel = -1;
 
     SentKeys(int sliceNumber, int keyWords, int partitions, int maxSlotBits) {
@@ -66,7 +66,7 @@ public final class SentKeys {
 
     /**
      * Whether this cache may be used to expand the given level of the search: only if all its keys were sent at lower
-     * levels. An empty cache is always usable.
+     * levels. A new cache is always usable.
      *
      * <p>This matters on Apache Spark, which may lose a worker's messages and make the worker repeat a level. Say the
      * messages of level 5 are lost. The cache still lists their keys as sent. If the worker used it again, it would

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-/** The steps to a violation gave other states, or no violation, when they were taken again. */
+/** The steps to a violation could not all be taken again, or did not lead to a violation again. */
 public final class TraceNotRepeated extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Rebuilds the steps that lead to a violation which a breadth-first search has found. The search knows a state by its
  * <em>level</em> (its depth) and its <em>position</em> in that level. It does not keep the states of earlier levels.
- * For each of them it keeps only a link: the parent's position, and the state's <em>ordinal</em>, which is its index
+ * For each of them it keeps only its key and a link: the parent's position, and the state's <em>ordinal</em>, its index
  * among the parent's successors. So the trace is rebuilt in two passes:
  *
  * <ol>
@@ -27,7 +27,7 @@ final class TraceRebuilder {
         this.parents = parents;
     }
 
-    /** Builds the violation, with its trace, for the first state or step of this level that breaks a property. */
+    /** Builds the violation, with its trace, for this level's first bad state, or else its first bad step. */
     SearchResult.Violation traceBadStateOrStep(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));

@@ -52,7 +52,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
      * What a worker sends back.
      *
      * @param passed the totals of the job's batches, up to the first that did not pass
-     * @param codeCoverage which of the design's code the job has executed; null if that is not measured
+     * @param codeCoverage which of the design's code the worker's JVM has executed so far; null if not measured
      */
     private record Answer(
             List<RunBatch.BatchTotals> passed, @Nullable Serializable codeCoverage) implements Serializable {}

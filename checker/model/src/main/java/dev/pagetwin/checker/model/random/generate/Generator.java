@@ -235,14 +235,14 @@ public final class Generator {
 
         // ---- testing rejections
 
-        /** Like {@link #next}, but now and then a step that is rejected, and must change nothing. */
+        /** Like {@link #next}, but now and then a {@link #nearMiss}, which is usually rejected. */
         public Op nextOrNearMiss(Machine m) {
             return random.oneIn(NEAR_MISS_ONE_IN) ? nearMiss(m) : next(m);
         }
 
         /**
-         * Draws a few steps, and returns the one that comes closest to being accepted. For example, a step that must
-         * wait for a lock ranks higher than a step of a process that does not exist.
+         * Draws a few steps, and returns the one whose rejection ranks highest in {@link RejectionRanks}. The result is
+         * an accepted step only if all the drawn steps are accepted.
          */
         private Op nearMiss(Machine m) {
             Op best = arbitraryStep();

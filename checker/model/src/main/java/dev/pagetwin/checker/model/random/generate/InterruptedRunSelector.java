@@ -155,7 +155,7 @@ record InterruptedRunSelector(Design design) {
      */
     private boolean getsTwoInterruptions(RaceSituation situation, Activity victim) {
         boolean hasFastSteps = design.stepCost() == STEP_COST_OF_REFERENCE;
-        // An asynchronous device adds steps only to a swap-out.
+        // To save time, the only such victim on an asynchronous device is the swap-out, which has more steps there.
         boolean repeatsRunOnSyncDevice = situation.device() != Device.SYNC && victim.kind() != Kind.SWAP_OUT;
         return situation.isPlain() && hasFastSteps && !repeatsRunOnSyncDevice;
     }

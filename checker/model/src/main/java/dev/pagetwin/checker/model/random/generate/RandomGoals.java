@@ -179,9 +179,9 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Prepares a race in which the hardware sets a PTE's dirty or access flag. After a fault both flags are set
-     * already, so this goal clears them by {@code MADV_FREE}. It does so only half of the time, and only on a machine
-     * with contpte.
+     * Prepares a race in which the hardware sets a PTE's dirty or access flag. A large folio's fault has set both
+     * flags already, so this goal clears them by {@code MADV_FREE}. It does so only half of the time, and only on a
+     * machine with contpte.
      */
     Goal perhapsMakePtesCleanAndOld(MmId mm, Va va) {
         if (!hasContpte(preset.bounds()) || !preset.enablesPath("batch") || random.nextBoolean()) {
@@ -276,7 +276,7 @@ final class RandomGoals extends KernelGoals {
         return firstPossible(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
     }
 
-    /** Whether the next step of a call handles all PTEs of a large folio at once. It mostly does. */
+    /** Whether a call's next step handles all PTEs of a large folio at once: mostly, if the preset allows batches. */
     @Override
     protected boolean batchesPtes() {
         return preset.enablesPath("batch") && !random.oneIn(8);
@@ -306,7 +306,7 @@ final class RandomGoals extends KernelGoals {
 
     /**
      * Swaps a folio out, and injects {@link SaveFailures}. A failed save leaves the folio in memory, and the goal tries
-     * again.
+     * again if it is asked for more steps.
      *
      * @param failureOfNextSave supplies the allocations that are to fail, or {@code Op.Alloc.OK} for none
      */

@@ -50,7 +50,7 @@ record RandomRaces(RandomNumbers random) {
     private static final int MAX_READS_OF_PTE = 24;
 
     /**
-     * Adds races to the further steps of a run: PTE races if the machine has contpte, and lock races if the
+     * Adds races to the further steps of a run: PTE races if the machine has contpte, and perhaps lock races if the
      * implementation uses trylocks.
      */
     static void enableIn(LiveRun run, RandomNumbers random) {
@@ -109,7 +109,7 @@ record RandomRaces(RandomNumbers random) {
             // After a race, the whole states of the two models are compared. That is slow here, so races are rare.
             return random.oneIn(ModelSize.stepsPerComparison(bounds));
         }
-        // Two steps in three get a race.
+        // Two steps in three get a race, if they change a PTE on which a race is possible.
         return !random.oneIn(3);
     }
 

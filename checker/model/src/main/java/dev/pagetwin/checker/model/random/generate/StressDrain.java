@@ -26,7 +26,7 @@ import java.util.List;
  * the two cases.
  */
 final class StressDrain {
-    /** Roughly the most resident pages of one process that a drain migrates. */
+    /** Roughly the most folios of one process that a drain migrates. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
     /** What a drain does to pages in swap. For pages in memory, see {@link #drain}. */

@@ -197,7 +197,7 @@ final class StressFill {
             run.takeStepsOf(goals.swapOut(page));
         }
 
-        /** Stops when the swap-out succeeds, or fails for another reason before it gets to the chosen allocation. */
+        /** Stops early if the swap-out succeeds, or fails for another reason before the chosen allocation. */
         private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
             for (int nth = 1; nth <= MAX_RETRIES; nth++) {
                 Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);

@@ -30,7 +30,7 @@ final class StressRange {
 
     private MmId parent = MmId.of(0);
 
-    /** Places the range at either end of the address space, or between them, aligned for the largest folio. */
+    /** Places the range at either end of the address space, or at a random address aligned for the largest folio. */
     StressRange(StressSize size, RandomNumbers random) {
         this.bounds = size.preset().bounds();
         this.pages = size.pages();

@@ -87,7 +87,7 @@ final class WeightedStepDraw {
 
     /**
      * Draws operations by their weights, each at most once, until an operation has an enabled step that is worth
-     * taking. Returns null if it finds no enabled step.
+     * taking. Otherwise returns a step that finishes work in progress, or else the first enabled step, or else null.
      *
      * @param m the specification's current state
      * @param inCall whether some process has begun a system call or a page fault, and has not finished it

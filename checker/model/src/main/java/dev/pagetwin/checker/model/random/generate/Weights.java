@@ -23,7 +23,10 @@ public final class Weights {
 
     private Weights() {}
 
-    /** Whether the operation can be the last step of a system call or page fault. */
+    /**
+     * Whether the operation is marked with {@link Ends#CALL}. Most steps that can finish a system call or page fault in
+     * progress have that mark, but the steps of fork, for example, do not.
+     */
     static boolean finishesCall(OpKind kind) {
         return kind.ends() == Ends.CALL;
     }

@@ -89,7 +89,7 @@ final class BulkMix {
 
     /**
      * The script uses only the first few addresses, frames and slots of a large machine. Steps from the whole machine
-     * would never touch the same page.
+     * would seldom touch the same page.
      */
     private static Bounds partToUse(Bounds whole) {
         return ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;

@@ -14,7 +14,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.function.Function;
 
 /**
- * A test script for the implementation's store of saved tags. It swaps out many tagged pages of real size, and then
+ * A test script for the implementation's store of saved tags. It swaps out many tagged pages, and then
  * replaces some of them again and again. The store must therefore grow, and reuse the memory that it has freed.
  *
  * <p>The script uses bulk calls, which are whole system calls on a range of pages. {@code Bulk.SetTags} divides each

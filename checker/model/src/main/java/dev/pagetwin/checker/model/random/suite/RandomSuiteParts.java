@@ -146,8 +146,8 @@ final class RandomSuiteParts {
         runs.addReplaysAndRandomRuns(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.addRunsWithSnapshots(allowingSafeChoices(lazyBlocks, HAS_TAG_STORAGE), /* count= */ 80);
-        // Compare.PROGRESS frees all memory after each step, to look for leaks. Only that makes the lazy design release
-        // all the blocks that it has kept, so add a few such runs.
+        // After each step, Compare.PROGRESS frees all memory in a copy of the state, to look for leaks. It then asks
+        // the lazy design to release all the blocks that it has kept, so add a few such runs.
         runs.addFirstRuns(
                 RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
     }

@@ -67,8 +67,9 @@ final class SuiteRuns {
     }
 
     /**
-     * Adds all replays of a schedule, and its first {@code shortRuns} short runs. Then adds one stress run for each of
-     * the {@code stressMachines}, on the first large machine that the predicate accepts.
+     * Adds all replays of a schedule, and its first {@code shortRuns} short runs, leaving out mutants and activity
+     * runs. Then adds one stress run for each of the {@code stressMachines}, on the first large machine that the
+     * predicate accepts.
      */
     void addReplaysAndRandomRuns(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
         addFirstRuns(schedule, schedule.replayCount());

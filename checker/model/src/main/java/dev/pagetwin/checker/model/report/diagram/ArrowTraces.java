@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 /**
  * Holds the arrows of all state diagrams, with examples. An {@link Arrow} is a change of one object's state, such as a
  * PTE that goes from "present" to "swap entry". Several operations may cause the same arrow. For each of them there is
- * one {@link ArrowTrace}: a shortest sequence of steps from boot that ends with that operation causing the arrow.
+ * one {@link ArrowTrace}: steps from boot that end with that operation causing the arrow. It is the shortest that the
+ * search has found, except that arm64 is preferred to SPARC ADI.
  *
  * <p>{@link ArrowSearch} needs a CPU minute to find the traces, so they are stored in the resource {@value #FILE}.
  * After a header, each line of that file is one trace. Its three fields are separated by tabs: the arrow, the

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The arrows that one kernel took in a run of {@code pagetwin linux conform}. An arrow counts if a call changed a page,
- * and every way in which the model explains that call takes the arrow.
+ * The arrows that one kernel took in a run of {@code pagetwin linux conform}. An arrow counts if a call changed more
+ * than the pages' dirty bits, and every way in which the model explains that call takes the arrow.
  *
  * @param kernel the kernel's {@code uname -r}
  * @param programs for each sighting, the shortest calls that showed it, separated by semicolons

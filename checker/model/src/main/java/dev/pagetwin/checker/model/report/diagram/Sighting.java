@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.diagram;
 
 /**
- * An arrow that Linux took. Its pages may show the arrow without showing which operation took it.
+ * An arrow that Linux took. Linux's pages may show the arrow without showing which operation took it.
  *
  * @param operation the operation's name, or {@link #ANY}
  */

@@ -179,7 +179,7 @@ public final class CexPage {
      */
     private void addBackground(Counterexample cex) {
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
-        // If nobody has given the file a title, its title and description are generated, and only repeat its steps.
+        // If nobody has given the file a title, its title and description are generated, and add nothing.
         values.put("subject", cex.isUntitled() ? "" : cex.title());
         values.put("description", cex.isUntitled() ? "" : description);
         values.put("why", cex.why());

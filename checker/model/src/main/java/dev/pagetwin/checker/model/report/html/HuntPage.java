@@ -25,7 +25,7 @@ public final class HuntPage {
 
     private HuntPage() {}
 
-    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    /** Builds the report, with links to the pages of the counterexamples. */
     public static RunPage of(HuntReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));

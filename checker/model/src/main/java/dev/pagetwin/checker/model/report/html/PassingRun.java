@@ -18,9 +18,9 @@ import java.util.Map;
  */
 public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
     /**
-     * Runs the operations in lockstep.
+     * Runs the operations on the specification and the reference implementation in lockstep.
      *
-     * @throws IllegalStateException if they diverge
+     * @throws IllegalStateException if the two diverge
      */
     public static PassingRun of(Preset preset, List<Op> ops) {
         RecordedRun recording = RecordedRun.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);

@@ -185,7 +185,7 @@ public final class Plots {
         return svg.finish();
     }
 
-    /** A line chart with a named curve for each list of points. Both axes start at zero. */
+    /** A line chart with a curve for each list of points, named unless there are too many. Both axes start at zero. */
     public static String lineChart(String label, String xTitle, String yTitle, Map<String, List<Point>> curves) {
         double maxX = maximum(curves, Point::x);
         double maxY = maximum(curves, Point::y);

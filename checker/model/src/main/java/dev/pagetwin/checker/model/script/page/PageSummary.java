@@ -19,7 +19,7 @@ import java.util.Set;
  * @param pte the kind of entry in the page table
  * @param folio the kind of folio that holds the content
  * @param mapcount how many PTEs of all processes map the same page; 0 if this PTE is not present, or maps the zero page
- * @param swapCount the number of swap entries of all processes for the page's slot; 0 if it has no slot
+ * @param swapCount how many swap entries name the slot that the PTE leads to; 0 if it leads to none
  */
 public record PageSummary(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
     /** An address with no PTE and no page. */

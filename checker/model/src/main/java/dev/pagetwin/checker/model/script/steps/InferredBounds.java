@@ -120,8 +120,8 @@ final class InferredBounds {
     }
 
     /**
-     * Adds a tag value that no step uses, unless there are 16 already. At boot, every frame is filled with the highest
-     * tag value. If a step stored that same value, nobody could tell the stored tag from one left over from boot.
+     * Adds a tag value that no step uses, unless there are 16 already. A user's design boots with the highest tag
+     * value in every frame. If a step stored that value, nobody could tell the stored tag from one left over from boot.
      */
     private void addSpareTag() {
         if (sizeOrOne(MachineSize.TAGS) < LARGEST.tags()) {
@@ -213,7 +213,7 @@ final class InferredBounds {
     private Map<String, Integer> sizesByKey() {
         Map<String, Integer> sizesByKey = new HashMap<>();
         sizes.forEach((size, value) -> {
-            // A bounds line does not accept devices=1. It says that by leaving the key out.
+            // A bounds line does not accept devices=1. For a single device, the key is left out.
             boolean isSingleDevice = size == MachineSize.DEVICES && value == 1;
             if (!isSingleDevice) {
                 sizesByKey.put(size.key(), value);

@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class LineResults {
     /**
      * The system calls that may change nothing although they did what was asked, like a munmap of a range that is not
-     * mapped. A line with such a call is not reported.
+     * mapped. Such a call is not reported for changing nothing.
      */
     private static final Set<Class<? extends Op>> MAY_HAVE_NOTHING_TO_DO = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);

@@ -76,8 +76,8 @@ public final class RejectedStepAdvice {
     }
 
     /**
-     * The lines to add for the page faults that would make this step possible. Empty if the step is not an access of
-     * user space to an address, or if faults do not help.
+     * The lines to add for the page faults that would make this step possible. Empty unless user space starts the
+     * step, the step names an address, and faults help.
      */
     private static List<String> missingFaultLines(Op op, Machine start) {
         if (isUserStep(op) && argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {

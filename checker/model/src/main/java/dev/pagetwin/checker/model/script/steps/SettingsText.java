@@ -23,8 +23,8 @@ final class SettingsText {
     }
 
     /**
-     * Builds a line for the parser, with {@code key=value} for each key: the value that the user's file gives, or else
-     * the default. If the parser refuses a value from the file, its error points into the file, not into this line.
+     * Builds a line for the parser, with {@code key=value} for each key that the user's file gives, or else that has a
+     * default. If the parser refuses a value from the file, its error points into the file, not into this line.
      */
     static WordCursor lineWithDefaults(
             String file, List<String> keys, Map<String, Word> given, Map<String, String> defaults) {

@@ -139,7 +139,7 @@ public final class StepCandidates {
     }
 
     /**
-     * Picks a candidate. A file may model an old release of Linux, which lacks some operations. Of the candidates that
+     * Picks a candidate. A file may model a release of Linux that lacks some operations. Of the candidates that
      * are available in the file's release, the first of these rules that applies picks one:
      *
      * <ol>

@@ -67,7 +67,7 @@ final class StepFileExecution {
         }
     }
 
-    /** Older releases of Linux lack some operations. A file that names a release may not use those. */
+    /** Each release of Linux lacks some operations. A file that names a release may not use those. */
     private boolean existsInRelease(Op op) {
         return release == null || release.supports(op);
     }

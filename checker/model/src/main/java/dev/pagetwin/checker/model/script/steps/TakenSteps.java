@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 
 /**
- * A step file after its last line or its first divergence, before the cleanup.
+ * A step file after its last line, or its first divergence or unexpected result, before the cleanup.
  *
  * @param transcript empty if the run has failed
  */

@@ -103,8 +103,8 @@ final class FinishingSteps {
     }
 
     /**
-     * The steps that continue a call of the process without giving it up, and need no address, frame or slot. They are
-     * derived from the list of all operations, so that a new operation needs no entry here.
+     * The steps that continue and may end a call of the process without giving it up, and need no address, frame or
+     * slot. They are derived from the list of all operations, so that a new operation needs no entry here.
      */
     private static Op[] listSimpleCallSteps(MmId mm) {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
@@ -120,7 +120,7 @@ final class FinishingSteps {
         return steps.toArray(Op[]::new);
     }
 
-    /** Whether an operation is a later step of a call, and not its first step. */
+    /** Whether an operation is a later step of a call, and may end that call or other work. */
     private static boolean continuesCall(OpKind kind) {
         boolean canCompleteWork = kind.ends() != Ends.NOTHING;
         return canCompleteWork && requiresRunningCall(kind);

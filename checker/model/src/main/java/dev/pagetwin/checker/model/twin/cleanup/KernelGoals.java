@@ -30,8 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * calls". The {@link Cleanup} and the random tests use it.
  *
  * <p>Each task is a {@link Goal}, a function from the specification's state {@code m} to the next step, or to null once
- * it is done. Most goals follow no fixed script. They list the steps that could help, and take the first that is
- * possible in {@code m}. So they work from any state, on a machine of any size.
+ * it is done or stuck. Most goals follow no fixed script. They list the steps that could help, and take the first that
+ * is possible in {@code m}. So they work from any state, on a machine of any size.
  *
  * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. The inherited
  * {@code firstPossible} picks among such steps, and {@code withFreeFrames} finds free frames for a step. Both return

@@ -209,9 +209,9 @@ final class PageReadBack {
     }
 
     /**
-     * Whether a shortage explains why a page is inaccessible: either no frame is free, or no memory could be reserved
-     * for the page's tags. That can happen if frames were taken offline, or if the memory for the tags holds data that
-     * cannot be moved away.
+     * Whether a shortage explains why a page is inaccessible: either no taggable frame is free, or no memory could be
+     * reserved for the page's tags. That can happen if frames were taken offline, or if the memory for the tags holds
+     * data that cannot be moved away.
      */
     private boolean isBlockedByMemoryShortage(MmId mm, Va va) {
         if (Finishing.isOutOfMemory(run.machine())) {

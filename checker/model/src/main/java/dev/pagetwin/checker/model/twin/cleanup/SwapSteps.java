@@ -39,7 +39,7 @@ final class SwapSteps {
     /**
      * The next step of swapping a folio out, or null. The swap-out begins by isolating the folio, which locks it. The
      * model records who holds a folio's lock: {@code PAGEOUT} until a shmem folio has moved to the swap cache, and
-     * {@code RECLAIM} for any folio in the swap cache.
+     * {@code RECLAIM} from then on. For an anonymous folio it is {@code RECLAIM} from the start.
      */
     static @Nullable Op nextStepOfSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);

@@ -27,7 +27,7 @@ public sealed interface Harm {
     }
 
     /**
-     * Tags that were saved for a swapped-out page are never freed, although no page needs them any more.
+     * Saved tags, or a block of tag storage, are never freed, although no page needs them any more.
      *
      * @param description what has leaked, such as {@code saved[3]}. This text comes from the code under test
      */

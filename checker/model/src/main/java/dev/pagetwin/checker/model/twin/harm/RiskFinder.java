@@ -32,8 +32,8 @@ final class RiskFinder {
      * @param actual the implementation's state after the step
      * @param accounting the implementation's reference counts
      * @param stores what each process has stored during the run. This only affects the wording
-     * @param sameResult whether both sides returned the same result. If not, their folios may differ for a good reason,
-     *     and are not compared
+     * @param sameResult whether both sides returned the same result, or both failed. If not, their folios may differ
+     *     for a good reason, and {@link #findWrongFolio} is skipped
      */
     static @Nullable Harm findRisk(
             Machine before,

@@ -24,9 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * first step after which the implementation and the specification differ. That difference may be only a wrong flag. A
  * report is more useful if it says that the flag leads to lost data or tags.
  *
- * <p>From the divergence on, the two sides are no longer compared. The implementation goes on from its wrong state. The
- * specification only keeps track of what user space has stored. After each step, a {@link StepImpact} gives the new
- * state, and the {@link Harm} that a user would see, if any.
+ * <p>From the divergence on, the two states are no longer compared. The implementation goes on from its wrong state.
+ * The specification only says what each step should return, and what user space has stored. After each step, a
+ * {@link StepImpact} gives the new state, and the {@link Harm} that a user would see, if any.
  *
  * <p>The search may be <em>inconclusive</em>: the implementation crashes, its state is too corrupt to read, or it is
  * unclear what user space has stored. The methods of this class then return null.

@@ -139,8 +139,9 @@ public final class Abstraction {
     // ---- the fast comparison, which builds no Machine
 
     /**
-     * Whether the two states are equal, tested without building a {@code Machine}. If the result is false, they may
-     * still differ only in a tolerated way, so the caller must then compare {@link #machine} and {@link #accounting}.
+     * Whether the two states agree, tested without building a {@code Machine}. This applies all tolerances except that
+     * for early or late tags. So if the result is false, the caller must compare {@link #machine} and
+     * {@link #accounting}.
      *
      * @param expectedCounts the counters that follow from the specification's state
      */

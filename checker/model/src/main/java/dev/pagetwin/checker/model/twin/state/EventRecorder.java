@@ -54,7 +54,7 @@ public abstract class EventRecorder implements HardwareListener {
     /** The number of events since {@link #clear} or {@link #load}. It must not exceed {@link #maxEventsOfStep}. */
     private long eventsOfStep;
 
-    /** Is told when hardware updates a PTE for another CPU. */
+    /** Is told when a step begins and ends, and when hardware updates a PTE for another CPU. */
     public StepListener stepListener = StepListener.NONE;
 
     EventRecorder(Bounds bounds, Geometry geometry) {

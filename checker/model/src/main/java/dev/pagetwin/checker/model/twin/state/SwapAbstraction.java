@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A slot in use with swap count 0 counts as having the specification's content. It may or may not have saved
  *       tags.
  *   <li>While a slot's page is in the swap cache, that page holds the data, and the slot's data counts as 0. If the
- *       page is tagged, the slot also needs no saved tags.
+ *       page is tagged, the slot's saved tags are not compared.
  * </ul>
  */
 final class SwapAbstraction {

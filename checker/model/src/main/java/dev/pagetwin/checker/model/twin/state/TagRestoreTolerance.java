@@ -26,7 +26,7 @@ final class TagRestoreTolerance {
             boolean isAllocatedButUnmapped = view.mapcount(id.index()) == 0 && !spec.free(id);
             return isAllocatedButUnmapped && mayHaveTagsEarly(id, page, spec);
         }
-        // Missing tags are harmless while a swap fault has yet to set the PTE for the page.
+        // Missing tags are harmless only after a swap fault has freed the slot, and before it sets the PTE.
         return !page.tagged() && specified.tagged() && spec.installs(id);
     }
 

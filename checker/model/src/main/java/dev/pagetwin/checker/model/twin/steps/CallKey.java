@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>a system call or page fault, which is identified by its process;
- *   <li>the reclaim or migration of a folio, from its lock to its unlock, which is identified by the folio;
+ *   <li>the reclaim or migration of a folio, while the folio is locked or under writeback, identified by the folio;
  *   <li>the swapoff.
  * </ul>
  *

@@ -20,8 +20,8 @@ import dev.pagetwin.spec.state.Va;
  * <ul>
  *   <li>All system calls and page faults in progress (<em>calls</em>) can finish. {@link #stepsUntilIdle} guides the
  *       search for the steps that finish them. A poor estimate slows that search, which may then reach its limit.
- *   <li>All memory is freed by <em>teardown</em>, in which every process unmaps its memory and exits. Each step of
- *       teardown must lower {@link #distanceToEndOfTeardown}.
+ *   <li>All memory is freed by <em>teardown</em>, in which all processes but one exit, and the last unmaps its memory.
+ *       Each step of teardown must lower {@link #distanceToEndOfTeardown}.
  * </ul>
  *
  * <p>Neither measure is ever negative. Neither depends on how the processes, pages and slots are numbered.
@@ -61,7 +61,7 @@ public final class RemainingWork {
 
     /**
      * Roughly the number of steps until the machine is idle: no call, folio lock, writeback or swapoff is in progress.
-     * The result is 0 if and only if the machine is idle.
+     * The lock of a soft-offlined page does not count. The result is 0 if and only if the machine is idle.
      */
     public static int stepsUntilIdle(Machine m) {
         int steps = 0;

@@ -15,8 +15,8 @@ import java.util.Set;
  * shrinker uses this to prefer counterexamples in which one call runs after the other.
  *
  * <p>The model splits a system call into steps. An munmap, for example, is one step that begins it and one step for
- * each PTE. Steps of other calls may come in between. Reclaim or migration of a folio also counts as a call, from its
- * lock to its unlock, and so does a swapoff.
+ * each PTE. Steps of other calls may come in between. Reclaim or migration of a folio also counts as a call, while
+ * the folio is locked or under writeback. So does a swapoff.
  *
  * @param firstSteps for each step, the index of the first step of its call. For example, {@code [0, 1, 0]} means that
  *     steps 0 and 2 form one call, and step 1 is another

@@ -42,7 +42,8 @@ final class OfferedCalls {
 
     /**
      * Returns the menu's calls of one type for the process {@code mm}. Each form is offered for the selected page. A
-     * form that takes a length is also offered for the whole folio. Forms that the model cannot run are left out.
+     * form that takes a length is also offered for the aligned range of the largest folio size around that page. Forms
+     * that the model cannot run are left out.
      */
     static List<WholeCall> of(CallType type, MmId mm, SelectedPage selected) {
         if (NOT_OFFERED.contains(type) || !isModelled(Call.of(type))) {

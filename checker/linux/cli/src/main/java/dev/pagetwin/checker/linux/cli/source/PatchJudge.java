@@ -24,7 +24,7 @@ import java.util.function.Function;
  */
 record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext context) {
     /**
-     * Returns the final result of the tests. If the files are not patched, that is just the tests' own result.
+     * Returns the final result of the tests. If the report is not about a patch, that is just the tests' own result.
      *
      * @param tests runs the tests on the design that it is given
      */
@@ -55,7 +55,8 @@ record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext co
 
     /**
      * If the patched files failed in a test in which the unpatched files fail at an earlier step, we cannot tell
-     * whether the patch is to blame. Returns one INCONCLUSIVE result that lists such failures, if there were any.
+     * whether the patch is to blame. Returns one INCONCLUSIVE result that lists such failures, except those that the
+     * unpatched files had in another test. This is called only after an inherited leak.
      */
     private static List<TestResult> undecidedResults(InheritedFailures inherited) {
         List<String> reasons = inherited.describeUndecidedFailures();

@@ -73,8 +73,8 @@ final class WatchedFiles implements AutoCloseable {
     }
 
     /**
-     * Returns the files that a test is made from. For a C file, these include its headers, and for a kernel selftest,
-     * its C source.
+     * Returns the files that a test is made from. For a C file, these include its local headers, and for a kernel
+     * selftest, its C source.
      *
      * @param test an argument of {@code run}. Despite its type, this may be a whole command line, such as
      *     {@code "./stress --pages 4"}, of which only the program and the C files after it count

@@ -21,7 +21,7 @@ final class DeclarationWords {
 
     /**
      * The name that a definition defines. For a typedef, that is its last name. Otherwise it is the last name before an
-     * initialiser, an array size, a body or a closing parenthesis. Attributes do not count as names.
+     * initialiser, an array size, a body or a closing parenthesis. {@link #VARIABLE_ATTRIBUTES} are skipped.
      */
     static String definedName(List<String> words) {
         boolean isTypedef = words.contains("typedef");
@@ -39,7 +39,7 @@ final class DeclarationWords {
 
     /**
      * Finds the function's name in the words of a signature: the first name that is followed by a parenthesis.
-     * Annotations such as {@code __printf(1, 2)}, and names inside them, are skipped.
+     * Annotations such as {@code __printf(1, 2)}, and names right after an opening parenthesis, are skipped.
      */
     static String functionName(List<String> words) {
         for (int i = 0; i + 1 < words.size(); i++) {

@@ -14,7 +14,7 @@ public final class Lexer {
         WORD,
         /** A string or character literal, with its quotes. */
         LITERAL,
-        /** A bracket or an operator. A compound assignment is two tokens: {@code +=} is {@code +} and {@code =}. */
+        /** Any other token, such as an operator. A compound assignment is two tokens, such as {@code + =}. */
         PUNCTUATION,
         COMMENT,
         /** The end of a line, unless a backslash precedes it. */
@@ -40,7 +40,7 @@ public final class Lexer {
         this.chars = source.toCharArray();
     }
 
-    /** Replaces all tokens of the given kinds with spaces. Offsets and line numbers do not change. */
+    /** Replaces all tokens of the given kinds with spaces, but keeps newlines, and so offsets and line numbers. */
     public static String blank(String source, Kind... kinds) {
         List<Kind> blanked = List.of(kinds);
         char[] text = source.toCharArray();

@@ -73,8 +73,8 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
     }
 
     /**
-     * Returns the words of a function, followed by the words of the macros that the function uses. Only macros that are
-     * defined in this file count. The result does not depend on comments or layout.
+     * Returns the words of a function, followed by the words of the macros that the function uses. Only a
+     * {@code #define} in this file counts. The result does not depend on comments or layout.
      */
     public List<String> wordsWithMacros(SourceFunction function) {
         Map<String, List<Unit>> macrosNotYetAdded = units.stream()

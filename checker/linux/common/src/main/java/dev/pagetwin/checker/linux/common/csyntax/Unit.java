@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param last its last line
  * @param end the offset after its last character
  * @param depth the number of blocks around it. The body of a branch or loop is a block even if it has no braces. A
- *     brace has the same depth as the statements that it encloses
+ *     brace has the same depth as the statements that it encloses. A preprocessor directive always has depth 0
  * @param words the texts of its tokens
  */
 public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
@@ -36,7 +36,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         OPEN,
         /** The closing brace of a block. */
         CLOSE,
-        /** The definition of a macro, a variable, a type or an enumerator. */
+        /** The definition of a macro or, outside any function, of a variable, a type or an enumerator. */
         DEFINITION,
         /** {@code #if} and its relatives. */
         IF_DIRECTIVE,
@@ -69,8 +69,8 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
     }
 
     /**
-     * Returns the identifiers among these words. A struct member gets a leading dot, and the variable before it is left
-     * out. For example, {@code x = a->b} gives {@code x} and {@code .b}.
+     * Returns the identifiers and keywords among these words. A struct member gets a leading dot, and the name before
+     * it is left out. For example, {@code x = a->b} gives {@code x} and {@code .b}.
      */
     public static Set<String> names(List<String> words) {
         Set<String> names = new HashSet<>();

@@ -1,2 +1,2 @@
-/** The sandbox and the cache that the builds of kernels and of single C files share. */
+/** Helpers for work on the host: a sandbox for programs, the cache and its checksums, and tables in resources. */
 package dev.pagetwin.checker.linux.common.host;

@@ -5,7 +5,7 @@ import java.util.function.IntUnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The data and tags of one page: for each granule, the byte that fills it and its tag. Immutable.
+ * The data and tags of one page: for each granule, one byte that stands for its data, and its tag. Immutable.
  *
  * <p>A granule is the 16 bytes that share one tag, so a 4K page has 256 granules. In a larger page, test programs use
  * only 256 of the granules. These are spread evenly, and include the first and the last.
@@ -28,8 +28,8 @@ public final class Content {
     public static final int COPIED = 200;
 
     /**
-     * A data value of this or more does not fill the granule with one byte. It stands for pseudo-random bytes, which
-     * differ from granule to granule and do not compress.
+     * A data value of this or more stands for pseudo-random bytes, which differ from granule to granule and do not
+     * compress. A lower value is repeated to fill the granule, or for some values only one half of it.
      */
     public static final int NOISE = 201;
 

@@ -85,8 +85,8 @@ public record CallRow(
          */
         MACHINE_WIDE,
         /**
-         * The call affects different pages after each boot. So when a patched kernel is compared with the unpatched
-         * one, only the call's return value counts.
+         * The call affects different pages after each boot. So the page states and counters after it are not compared
+         * between a patched kernel and the unpatched one.
          */
         NOT_COMPARED
     }

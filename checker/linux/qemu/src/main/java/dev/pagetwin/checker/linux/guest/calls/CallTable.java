@@ -45,7 +45,7 @@ public final class CallTable {
         HEAD,
         MIDDLE,
         TAIL,
-        /** The folio without its first and last quarter. */
+        /** The folio without its first and last quarter, or its middle page if the call takes no length. */
         INNER,
         /** The range that follows the folio's first address range. For a folio mapped at pages 0 to 3, pages 4 to 7. */
         NEXT,
@@ -162,7 +162,7 @@ public final class CallTable {
     }
 
     /**
-     * All features, in the order in which they are detected. The features that only certain argument values need, such
+     * All features, in the order in which they are detected. The features that certain argument values need, such
      * as {@code mte=yes}, come first. The features that {@code calls.txt} defines follow.
      */
     public static List<Feature> features() {

@@ -30,7 +30,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
          * feature.
          */
         public enum Cause {
-            /** The kernel does not know the request, or the probe could not be tried. */
+            /** The request has failed, usually because the kernel does not know it, or no probe could be tried. */
             UNAVAILABLE,
             /** The kernel knows the request, and forbids it. */
             FORBIDDEN,

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * kernel's version. A program is a list of calls, such as {@code setup swap=zram; mmap}. The first call, {@code setup},
  * holds the program's settings.
  *
- * <p>This class defines the features that only certain argument values need. For example, only calls with
+ * <p>This class defines the features that certain argument values need. For example, calls with
  * {@code mte=yes} need {@link #MTE}. If a call needs a feature whatever its arguments are, {@link CallTable} says so.
  *
  * @param name the feature's name, as the user sees it

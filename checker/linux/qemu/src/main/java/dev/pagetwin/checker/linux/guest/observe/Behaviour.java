@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * (A is a process) may have the value "4 kB".
  */
 public final class Behaviour {
-    /** The value of a missing observable. If a patch adds a counter that stays 0, the kernels thus do not differ. */
+    /** The value of a missing observable. So a new counter that stays 0 is not a difference. */
     private static final String ZERO = "0";
 
     /** The value of each observable, in the order of observation. For a system counter, its change, such as "+4". */

@@ -19,9 +19,9 @@ import java.util.stream.Stream;
  * between kernels.
  *
  * @param visible the facts that a process can read, for example in pagemap. The key is the process and the page
- * @param internal the facts that pagetwin's QEMU plugin reads from the kernel's memory after a call of the program. The
- *     key is the number of the call, the process and the address. A call has no entries if the kernel was still busy
- *     after it
+ * @param internal the facts that pagetwin's QEMU plugin reads from the kernel's memory after a call that reports on
+ *     pages. The key is the number of the call, the process and the address. A call has no entries if the kernel was
+ *     still busy after it
  */
 public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
     /**

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Defines the counters that reveal the leak of a resource, such as swap slots or pinned pages. Most add up several of
+ * Defines the counters that reveal the leak of a resource, such as swap slots or pinned pages. Many add up several of
  * the kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. Each part of such a sum is a
  * {@link Term}, which has a factor, the path of a file, and the key before the number in that file.
  *

@@ -52,7 +52,7 @@ final class EarlierCalls {
         if (program.setup().is(Arg.SWAP, "zram")) {
             return false; // zram reads synchronously
         }
-        // A cgroup limit or a special RAM size can cause memory pressure, so reclaim may run at any time. Otherwise
+        // With a cgroup limit or a special RAM size, assume that pages may be swapped out at any time. Otherwise
         // only calls such as pageout swap pages out. They are among the calls that are "invisible to the process",
         // which means that they leave its data, tags and VMAs unchanged.
         boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);

@@ -39,7 +39,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         SLAB,
         /** The counter may grow for ever, but must not keep falling. */
         GROWING,
-        /** An event count, free memory, the page cache, or a counter that pagetwin does not know. */
+        /** An event count, free memory, or any other counter that {@code counters.txt} does not list. */
         UNCONSTRAINED;
 
         boolean mayKeepRising() {

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * Reads the current values of the counters that can reveal a leak, from a guest's files in /proc and /sys.
  *
  * <p>{@link CounterCatalog} lists these counters. Many are a single number in a file. The catalog's <em>sums</em> stand
- * for a resource, and most of them have several terms: for example, swap slots are SwapTotal - SwapFree - SwapCached.
+ * for a resource, and many of them have several terms: for example, swap slots are SwapTotal - SwapFree - SwapCached.
  */
 final class LeakCounterReader {
     /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */

@@ -28,7 +28,8 @@ public final class DiskSpace {
             return Optional.empty();
         } catch (IOException e) {
             String reason = Output.reason(e);
-            // The reason is in the user's language, and a quota or a lack of inodes does not show in the free space.
+            // Test both the error text and the free space. The text may be translated, and the free space does not
+            // show a quota or a lack of inodes.
             boolean full = reason.contains("no space left")
                     || reason.contains("quota")
                     || Files.isWritable(cache) && cache.toFile().getUsableSpace() < PROBE_BYTES;

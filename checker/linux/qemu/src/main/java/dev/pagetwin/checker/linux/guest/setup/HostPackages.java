@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /** Finds programs on the host's PATH, and tells the user which packages to install for the missing ones. */
 public final class HostPackages {
-    /** The programs that kbuild runs. pagetwin does not fetch these. */
+    /** The programs that a kernel build needs on the host. pagetwin does not fetch these. */
     public static final List<String> KBUILD =
             List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
 

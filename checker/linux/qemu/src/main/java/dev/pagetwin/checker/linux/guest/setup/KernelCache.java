@@ -13,8 +13,8 @@ import java.util.List;
 
 /**
  * Knows the layout of pagetwin's cache directory, which holds kernels, QEMU, a cross compiler and files built from
- * them. The command {@code pagetwin linux setup} can fetch these again, and writes nothing outside the cache. A process
- * that changes the cache holds the {@link SetupLock}.
+ * them. The command {@code pagetwin linux setup} can fetch these again, and writes nothing outside the cache.
+ * {@link Setup} holds the {@link SetupLock} while it fills the cache. That lock does not cover builds or saved tests.
  */
 public record KernelCache(Path root) {
     /**

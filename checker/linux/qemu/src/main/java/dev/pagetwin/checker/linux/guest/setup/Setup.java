@@ -14,12 +14,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Provides all that the commands need to build a kernel and to boot it in QEMU: tools, Debian's ("stock") kernels and
- * their sources, and the configuration of a guest. Each is obtained on first use, and kept in the {@link KernelCache}.
+ * their sources, and the configuration of a guest. Tools and kernels are obtained on first use. Those that are
+ * downloaded are kept in the {@link KernelCache}.
  *
  * <p>A guest also needs two C programs of pagetwin, which are compiled here. The <em>executor</em> is the guest's init
  * process, and makes the system calls of a test. The <em>plugin</em> runs inside QEMU, and watches the kernel.
  *
- * <p>The methods that fill the cache take the {@link SetupLock}, which keeps other runs of pagetwin out of the cache,
+ * <p>The methods that fill the cache take the {@link SetupLock}, so that only one run at a time fills it,
  * and then ask {@link QemuAndCompilers} or {@link StockPackages}.
  */
 public final class Setup {
@@ -238,7 +239,7 @@ public final class Setup {
         });
     }
 
-    /** Does work while no other run can change the cache. */
+    /** Does work under the {@link SetupLock}. */
     private <T> T withLock(Supplier<T> work) {
         try {
             return new SetupLock(cache, progress, stop).run(work);

@@ -42,8 +42,8 @@ final class ToolFinder {
 
     /**
      * Finds a working tool, and returns the result of its trial. If the cache has a copy of the tool, only that copy is
-     * tried: either the user has chosen it, or an earlier run found no working program on PATH. Otherwise the programs
-     * on PATH are tried. If no candidate passes, the tool is fetched.
+     * tried: either the user has chosen it, or an earlier run has fetched it. Otherwise the programs on PATH are tried,
+     * unless PATH is ignored. If no candidate passes, the tool is fetched.
      *
      * @param name the tool's name in the log
      * @param cached the path of the cache's copy, which need not exist

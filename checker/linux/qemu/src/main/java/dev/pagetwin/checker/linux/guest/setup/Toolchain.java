@@ -65,9 +65,9 @@ public record Toolchain(
     }
 
     /**
-     * Runs a tool such as {@code nm} in a directory. The sandbox hides the user's files outside that directory.
+     * Runs a tool such as {@code nm} in a directory. The sandbox is extended to let it read that directory.
      *
-     * @throws SetupException if the tool cannot be started, or times out
+     * @throws SetupException if the tool cannot be started, times out, or is interrupted
      */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
         return new Subprocess(command(directory, tool, arguments))

@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Arm64Decoder {
     /**
      * The memory type of a page with MTE tags. A descriptor gives its type as an index into the register MAIR_EL1, and
-     * Linux has used this index since 5.13.
+     * Linux calls this index {@code MT_NORMAL_TAGGED}.
      */
     private static final int TAGGED_MEMORY_TYPE = 1;
 

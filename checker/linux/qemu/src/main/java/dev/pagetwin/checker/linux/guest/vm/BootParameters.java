@@ -48,7 +48,8 @@ public final class BootParameters {
     private static final int DEVICE_MEGABYTES = 4;
 
     /**
-     * Free pages are poisoned only up to this size of a NUMA node. A larger guest would be too slow.
+     * Free pages are poisoned only up to this size of a NUMA node, not counting the extra RAM that a test program asks
+     * for. A larger guest would be too slow.
      */
     private static final int MAX_POISONED_MEGABYTES = 288;
 

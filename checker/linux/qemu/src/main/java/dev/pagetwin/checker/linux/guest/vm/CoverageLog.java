@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class CoverageLog {
     private static final int LENGTH_MASK = 0xffff;
 
-    /** The packed blocks of one message of the plugin, and the number of the call that ran them. */
+    /** The packed blocks of one message of the plugin, and the next call to return after they ran, if any. */
     private record CoverageBatch(int call, long[] blocks) {}
 
     private final List<CoverageBatch> batches = new ArrayList<>();

@@ -27,7 +27,7 @@ public enum Disk {
         return "-t ext4 -O none,extent,filetype,large_file -b " + blockSize + " -N 16 -m 0 " + image + " 7M";
     }
 
-    /** A text for cache keys, which changes whenever an image does. */
+    /** A text for cache keys, which changes whenever the arguments of an image do. */
     public static String description() {
         return Stream.of(values()).map(Disk::arguments).collect(Collectors.joining());
     }

@@ -65,7 +65,7 @@ final class Guest implements AutoCloseable {
     private final Trace bootTrace = new Trace();
 
     private @Nullable String missingForSnapshots;
-    /** Runs when the plugin has stopped the guest at a breakpoint, so that the user can attach gdb. */
+    /** Runs when the plugin has stopped the guest at a hook, so that the user can attach gdb. */
     private Runnable onWaitForGdb = () -> {};
 
     private int pageSize;

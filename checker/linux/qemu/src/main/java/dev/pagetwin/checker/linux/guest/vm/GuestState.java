@@ -10,7 +10,8 @@ import java.util.function.Function;
  * QEMU plugin reads it from the kernel's data structures, in {@code state.c}.
  *
  * <p>The excerpt is about two virtual pages: the first and the last page of the range that the call has worked on, in
- * every process. After a race, or in a user's own program, it covers up to four pages.
+ * every process. For a call without a range, the executor picks the pages. After a race, or in a user's own program,
+ * the excerpt covers up to four pages.
  *
  * @param frames the page frames that these pages used before or after the call
  * @param slots the swap slots that these pages used before or after the call, and free slots with saved tags
@@ -81,7 +82,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     /**
      * What a page table says about one virtual page. The entry is a present PTE, a PMD mapping, or a swap entry.
      *
-     * @param process the process's index in the kernel's task list, counting only processes with an address space
+     * @param process the index of the address space, in the order of the kernel's task list
      * @param descriptor the raw bits of the entry
      * @param pfn the mapped frame; 0 for a swap entry
      * @param slot the swap entry, or {@link GuestState#NO_SLOT} if the page is present

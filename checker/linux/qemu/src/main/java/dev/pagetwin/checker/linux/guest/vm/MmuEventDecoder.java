@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class MmuEventDecoder {
     /** The types of {@code struct event}. Each is sent as its ordinal. */
     enum Event {
-        /** A page table entry was changed. */
+        /** A store to a page table entry that is valid before or after it. */
         STORE,
         /** An invalid PTE was set to another invalid value, such as a swap entry. */
         PLACEHOLDER,
@@ -27,19 +27,19 @@ final class MmuEventDecoder {
         REVOKE,
         /** A thread has returned to user space. */
         RETURN,
-        /** No thread could run. */
+        /** No thread could run. Reported only for a guest with one CPU. */
         IDLE,
         /** A page frame was cleared, or a page was copied into it. */
         FILL,
-        /** MTE tags of a page frame were written. */
+        /** The MTE tags at the start of a page frame were written. */
         TAG_FILL,
-        /** An instruction that orders earlier stores before later ones: a DMB or a store-release. */
+        /** The first DMB or store with release semantics after a {@link #TAG_FILL}. */
         ORDER,
         /**
          * A frame was mapped by a page table entry without the dirty bit, and the frame's folio is not dirty either.
          */
         CLEAN_FOLIO,
-        /** A thread has dropped a spinlock. */
+        /** A CPU has dropped a spinlock, for the first time since it changed a valid entry. */
         UNLOCK,
         /** Page frames went to or came from the page allocator. */
         RECYCLE,

@@ -63,7 +63,7 @@ public final class Protocol {
 
     /** The two snapshots of the guest that the plugin keeps. */
     enum Snapshot {
-        /** The state after the boot. */
+        /** The state after the boot and the warm-up. */
         INITIAL,
         /** The save point: the state that {@link Vm#save} has saved last. Unrelated to {@link Message#POINT}. */
         POINT
@@ -172,8 +172,8 @@ public final class Protocol {
     static final int IMAGE_MEGABYTES = 512;
 
     /**
-     * After the boot, every byte of the free pages has this value. So does every byte of the swap slots on a loop
-     * device. A call that reads the value has seen memory that nobody has initialised.
+     * The byte that fills RAM before the boot, 8 MB of recently freed pages after it, and the unwritten swap slots on a
+     * loop device. A call that reads the value has seen memory that nobody has initialised.
      */
     public static final int STALE_DATA = 99;
 

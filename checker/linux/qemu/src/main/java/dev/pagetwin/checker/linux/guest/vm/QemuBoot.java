@@ -13,8 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Start QEMU, and wait for the kernel to boot.
- *   <li>Warm the kernel up, and fill its free pages with known "stale" data and MTE tags, so that a test notices if it
- *       is given uninitialised memory. The result is the VM's initial state.
+ *   <li>Warm the kernel up, and fill recently freed pages with known "stale" data, so that a test notices if it is
+ *       given uninitialised memory. The result is the VM's initial state.
  *   <li>Save that state, and test that this QEMU's snapshots work. If they do not, the VM will return to earlier states
  *       by booting again.
  * </ol>
@@ -63,7 +63,7 @@ final class QemuBoot {
     /**
      * Boots a guest, and brings it to the initial state with three requests. The empty program turns swap on, and lets
      * the kernel make its one-time allocations. {@code SETTLE} lets the kernel finish its deferred work.
-     * {@code SCRIBBLE} fills free pages with stale data.
+     * {@code SCRIBBLE} fills 8 MB of recently freed pages with stale data.
      */
     static Guest bootAndWarmUp(VmConfig config) {
         Guest guest = Guest.boot(config);
@@ -101,7 +101,7 @@ final class QemuBoot {
         Trace run = vm.run(EMPTY_PROGRAM, /* profile= */ false);
         Trace settled = guest.acceptsRequests() ? vm.settle() : run;
         vm.reset();
-        // completion(0) is the result of the program's only call, the setup. It includes the start and end time.
+        // completion(0) is the result of the program's only call, the setup.
         return new Sample(
                 String.valueOf(run.completion(0)), run.instructionCount(), settled.instructionCount(), settled.end());
     }

@@ -44,8 +44,8 @@ final class QemuCommand {
     private static String pluginArgument(VmConfig guest) {
         List<String> options = new ArrayList<>();
         options.add("file=" + escape(guest.host().plugin()));
-        // The layout says where the kernel keeps its data structures. The plugin needs it to monitor the kernel's pages
-        // and page tables, and to record footprints, which list the kernel memory that each system call accesses.
+        // This option turns the plugin's monitoring on, even with an empty layout. The layout says where the kernel
+        // keeps its data structures, which the plugin must know to read the kernel's state and to record footprints.
         if (guest.isMonitored() || guest.footprints()) {
             options.add("layout=" + guest.layout().pluginOption());
         }

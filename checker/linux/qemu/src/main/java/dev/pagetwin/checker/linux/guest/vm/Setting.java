@@ -18,7 +18,7 @@ public record Setting(String path, String value) {
     private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
     /**
-     * The files that the user may not set, because pagetwin's test programs write these files themselves. The expected
+     * The files that the user may not set, because pagetwin's own program in the guest writes them. The expected
      * results of the tests depend on those values. Several files can be reached by more than one path, so only the end
      * of a path is matched.
      */

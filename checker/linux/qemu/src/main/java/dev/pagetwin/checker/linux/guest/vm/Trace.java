@@ -101,7 +101,7 @@ public final class Trace {
         return String.valueOf(contents.texts.getOrDefault(call, new StringBuilder()));
     }
 
-    /** Returns the cost of a call. Null if the call has not returned, or if a racing call began before it returned. */
+    /** The cost of a call. Null for the setup, if the call has not returned, or if a racing call began during it. */
     public @Nullable Cost cost(int call) {
         return contents.costs.get(call);
     }
@@ -168,8 +168,8 @@ public final class Trace {
     }
 
     /**
-     * The instructions that the calls {@code first} to {@code last} ran. The plugin reports code only the first time
-     * that it runs since the last pause. So if calls 1 and 2 both run a function, it may be listed only for call 1.
+     * The instructions that the calls {@code first} to {@code last} ran since the last pause. The plugin reports
+     * code only the first time that it runs. So if calls 1 and 2 both run a function, it may be listed only for call 1.
      */
     public Code coverageOfCalls(int first, int last) {
         return contents.coverage.instructionsOfCalls(first, last);
@@ -218,7 +218,7 @@ public final class Trace {
         return String.join("", contents.texts.values());
     }
 
-    /** The return addresses on the kernel's stack after a stall in which it spins; otherwise empty. */
+    /** The PC and the kernel's return addresses after a stall in which it spins; otherwise empty. */
     public long[] stalledStack() {
         return contents.stalledStack.clone();
     }
@@ -308,7 +308,8 @@ public final class Trace {
      * {@code detours} has {@link Detour#ERROR_IGNORED}, and {@code hiddenError} is -EINVAL.
      *
      * @param seen what the process has observed: the call's result, and what it has read from memory
-     * @param start the guest's time in nanoseconds when the call began
+     * @param start the guest's time in nanoseconds when the call began. Like {@code end}, it is 0 for the setup, for a
+     *     call that ends its process, and for a user's executable
      * @param end the guest's time in nanoseconds when the call returned
      * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
      * @param detours usually empty

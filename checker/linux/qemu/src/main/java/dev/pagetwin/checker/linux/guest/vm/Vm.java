@@ -129,7 +129,7 @@ public interface Vm extends AutoCloseable {
      * Runs a program's setup and its first calls, and pauses it. The trace then ends in {@link Trace.End#PAUSED}.
      *
      * <p>A paused program can be saved and restored. To continue it, call this method or {@link #run} with any program
-     * that has the same calls up to the pause. The new trace then also includes the results from before the pause.
+     * that has the same setup and calls up to the pause. The new trace also includes the results from before the pause.
      *
      * <p>Calls that run concurrently form a <em>race</em>. A program cannot pause within a race. The executor is told
      * at the start whether the program has any race. So either both programs must have one, or neither.
@@ -148,7 +148,7 @@ public interface Vm extends AutoCloseable {
     Trace startExecutable(int delay);
 
     /**
-     * Lets the executable run for a few million more instructions. {@link Trace#allText()} is then its output.
+     * Lets the executable run for a few million more instructions. {@link Trace#allText()} is then its new output.
      *
      * <p>The executable has ended once {@code trace.completion(0)} is not null. The result in that completion is the
      * wait status, or negative if the executable has run for longer than {@link Protocol#COMMAND_SECONDS}.

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Avoids boots by reusing the VMs of one kernel. Each VM is booted for a <i>setup</i>, which holds the settings of a
  * test program, such as the number of CPUs. A released VM is reset to the state right after its boot, and is handed to
- * the next caller that asks for the same setup. VMs can also be booted in the background before they are needed.
+ * the next caller that asks for the same setup. A VM without snapshots is closed instead. VMs can also be booted in the
+ * background before they are needed.
  */
 public final class VmPool implements Vm.Image, AutoCloseable {
     /** The setup with default values, for which VMs are booted in the background. */

@@ -114,8 +114,8 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
 
     /**
      * Returns the state of the PTE for one page of the next call. {@code offset} counts pages from the call's first
-     * page. Returns null if the state is unknown, because the call is made by another process or races with other
-     * calls. Also returns null if the page is not readable.
+     * page. Returns null if the state is unknown, for example because the call is made by another process or races
+     * with other calls. Also returns null if the page is not readable.
      */
     private @Nullable PteState pteStateBefore(Call nextCall, int offset) {
         int page = nextCall.va() + offset;

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Makes one call on Linux and on the model, and compares their pages, for a {@link Conformance} search:
  *
  * <ol>
- *   <li>The model makes the call, and returns every state in which it may end. There are several, since the model
- *       leaves policy open, such as which pages reclaim takes.
+ *   <li>The model makes the call, and returns every state in which it may end. There can be several, since the
+ *       model leaves policy open, such as which pages reclaim takes.
  *   <li>Linux makes the same call.
  *   <li>The model's end states whose pages agree with Linux's become the next {@link AgreedState}. So the model must
  *       explain the whole sequence of calls, and not only each change by itself.

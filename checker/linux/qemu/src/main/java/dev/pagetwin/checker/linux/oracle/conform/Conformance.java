@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state after them, a breadth-first search tries the workload's further calls in every order. {@link CallComparer}
  * makes and compares each call.
  *
- * <p>Some workloads come from litmus tests, which are short test programs with several cases. Each case is the start of
- * one workload, and all workloads of a test have the test's name.
+ * <p>Some workloads come from litmus tests, which are short test programs with several cases. {@link LitmusWorkloads}
+ * turns cases into starts, and all workloads of a test have the test's name.
  */
 public final class Conformance {
     /**

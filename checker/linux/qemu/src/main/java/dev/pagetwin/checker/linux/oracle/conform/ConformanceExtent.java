@@ -12,7 +12,7 @@ import java.util.Set;
  * be left out.
  *
  * <p>Each row of the first table is a workload, which begins with a fixed list of calls, its <i>start</i>. A litmus
- * test (a short test program with several cases) also gets one row, but has a start for each case. These starts can end
+ * test (a short test program with several cases) also gets one row, but can have many starts. These starts can end
  * in many different states, and the search <i>follows</i> only the first few of them. To follow a state is to try every
  * possible call in it. The printed text calls that {@code any}, after the keyword of litmus tests.
  */

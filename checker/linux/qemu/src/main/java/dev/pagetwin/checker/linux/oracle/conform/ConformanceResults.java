@@ -23,8 +23,8 @@ import java.util.function.BinaryOperator;
  * system calls on Linux and on the model, and compares their pages.
  *
  * <p>The search runs <i>workloads</i>. A workload has a <i>start</i>, which is a fixed list of calls, and further calls
- * that are tried in every order after it. A litmus test (a short test program) gives one workload for each of its
- * cases, and all of these have the test's name.
+ * that are tried in every order after it. A litmus test (a short test program) can give several workloads, one
+ * for each case that is used, and all of these have the test's name.
  *
  * <p>The model's state diagrams draw each change of a page's state as an <i>arrow</i>. The results also record which
  * arrows Linux must have taken. A {@link Sighting} names one such arrow.

@@ -78,8 +78,8 @@ public final class GuestPages {
     }
 
     /**
-     * The part of a page's state that needs no plugin: all but the anon-exclusive bit, the swap cache and the slot.
-     * Every non-zero entry that is not present counts as a swap entry.
+     * The part of a page's state that needs no plugin. It lacks the anon-exclusive, contiguous and dirty bits, the swap
+     * cache and the slot. Every non-zero entry that is not present counts as a swap entry.
      *
      * @param descriptor the page's last-level descriptor
      */

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * compares that state with the model's.
  *
  * <p>To read pages, this class appends {@code observe} calls to the test program. At each of them, our QEMU plugin
- * reads the state from the kernel's memory. The plugin can do so only while no kernel thread is at work on the pages,
+ * reads the state from the kernel's memory. The plugin can do so only while no thread such as kswapd is runnable,
  * so a reading may have to be repeated.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {

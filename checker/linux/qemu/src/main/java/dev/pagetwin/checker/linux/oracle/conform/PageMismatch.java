@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A page that differs between Linux and the model. {@link Conformance} has made the same system calls on both. The
- * model allows several results for the last call, but Linux's pages match none of them.
+ * model may allow several results for the last call, but Linux's pages match none of them.
  *
  * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
  * {@link PageSummary#words}.

@@ -84,9 +84,9 @@ final class CallRetiming {
     }
 
     /**
-     * The variants with another delay. Three sets of delays are tried: values near the recorded delay, each moment at
-     * which the call drops a lock, and values spread evenly over the call. If the call starts no race and gets no
-     * signal, only its {@code resume} is varied, near the recorded value.
+     * The variants with another delay. Three sets of delays are tried: values near the recorded delay, the call's
+     * preemption points, and values spread evenly over the call. If the call starts no race and gets no signal,
+     * only its {@code resume} is varied, near the recorded value.
      */
     Stream<Finding> withOtherDelay() {
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
@@ -122,7 +122,7 @@ final class CallRetiming {
 
     /**
      * The few variants that are closest to the recorded timing. A fail-nth goes up and down by one. A delay moves to
-     * the previous and the next moment at which the call drops a lock on this kernel.
+     * the previous and the next preemption point of the call on this kernel.
      */
     List<Finding> nearest() {
         List<Finding> variants = new ArrayList<>();
@@ -158,7 +158,7 @@ final class CallRetiming {
                 .trace();
     }
 
-    /** The moments at which the call drops a lock, and so can be preempted. */
+    /** The call's preemption points ({@link Trace.Point}), such as the moments at which it drops a lock. */
     private IntStream delaysAtLockDrops(Trace trace) {
         return trace.preemptionPoints(callNumber).stream().mapToInt(Trace.Point::delay);
     }

@@ -68,7 +68,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /**
      * Returns this finding without the calls after the failing one, which cannot have caused it. All calls stay if the
-     * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
+     * failure names no call, or includes a crash or a breach of a page table rule, which any call may have caused.
      */
     public Finding withoutCallsAfterFailure() {
         return failure.call() == Failure.NO_CALL || failure.includesCrashOrBreach()
@@ -156,7 +156,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return showsWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Whether the failure is a crash or a breach of a TLB rule, and belongs to no call. */
+    /** Whether the failure is a crash or a breach of a rule for page tables and TLBs, and belongs to no call. */
     boolean isCrashOrBreachWithoutCall() {
         return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }

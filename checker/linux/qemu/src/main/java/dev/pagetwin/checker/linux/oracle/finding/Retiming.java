@@ -135,7 +135,7 @@ public final class Retiming {
 
     /**
      * Returns a few variants that are closest to the recorded timing of the last program. A fail-nth goes up and down
-     * by one. A delay moves to the previous and the next moment at which the call drops a lock on this kernel.
+     * by one. A delay moves to the previous and the next preemption point, such as a lock drop, on this kernel.
      */
     public static List<Finding> nearestVariants(Runner runner, Finding finding) {
         List<Finding> variants = new ArrayList<>();

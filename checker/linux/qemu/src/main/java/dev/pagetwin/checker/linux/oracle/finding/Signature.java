@@ -20,8 +20,8 @@ import java.util.TreeSet;
  * <p>One bug can shrink to different programs, so a signature also {@linkplain #covers covers} failures with further
  * prerequisites.
  *
- * <p>The signature of a crash has no prerequisites. Its title names a function, which is enough to identify the crash.
- * Prerequisites would also reveal how to crash the kernel.
+ * <p>The signature of a crash has no prerequisites. Its title, which usually names a function, is enough to identify
+ * the crash. Prerequisites would also reveal how to crash the kernel.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";
@@ -34,7 +34,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
     /** The signature of a failure of these programs. */
     public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> prerequisites = new TreeSet<>();
-        // A crash, or a broken TLB rule, has a kernel stack. Such a failure gets no prerequisites.
+        // A crash, or a broken rule for page tables and TLBs, has a kernel stack, and gets no prerequisites.
         if (!failure.source().hasKernelStack()) {
             programs.forEach(program -> prerequisites.addAll(prerequisites(program)));
         }

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>the store clears a PTE; a flush misses that PTE; the frame is freed;
  *   <li>the store clears a PTE; a flush is missing; a second store maps another frame;
  *   <li>a frame gets new data and no tags; the store maps it;
- *   <li>the store alone, if it loses a dirty bit.
+ *   <li>the store alone, if it is not atomic and may therefore lose a dirty bit.
  * </ul>
  */
 public final class BreachTimeline {

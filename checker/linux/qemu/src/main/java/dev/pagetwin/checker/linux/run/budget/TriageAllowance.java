@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 public final class TriageAllowance {
     private long stepsLeft;
 
-    /** The allowance is zero with {@code --steps}, which bounds all work. */
+    /** The allowance is zero if the budget gives a number of steps, as with {@code --steps}. */
     public TriageAllowance(Budget budget) {
         stepsLeft = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
     }

@@ -32,7 +32,7 @@ import java.util.function.BiFunction;
  *       failure or behaviour change. The <em>culprit</em> is the patch that causes it.
  *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain}
  *       builds and boots kernels from the middle of the series. Version N is the kernel with the first N patches
- *       applied. One build serves all queries for which that version is worth testing.
+ *       applied. One build serves all queries with its config for which that version is worth testing.
  *   <li>The culprit is added to each test result.
  * </ol>
  */

@@ -31,7 +31,7 @@ final class BaseKernel {
     private final Runner runner;
     private final DeletedLines deletedLines;
 
-    /** The requests that the executor (the test program in the guest) could not complete at boot. */
+    /** The requests that the executor (pagetwin's program in the guest) could not complete at boot. */
     private final List<ExecutorError> bootErrors;
 
     /** The kernel features that the base supports, or null until {@link #features} has detected them. */

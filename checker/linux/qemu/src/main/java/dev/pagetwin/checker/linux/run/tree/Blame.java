@@ -121,8 +121,7 @@ final class Blame {
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {
-            // This is not a failing program that the series is shown to cause. Bisection needs one to run on each
-            // build.
+            // Bisection needs a program whose failure the series is shown to cause, and this result has none.
             return withChangedLine(test);
         }
         boolean isFirstOfItsTitle = bisectedTitles.add(finding.failure().title());
@@ -134,7 +133,7 @@ final class Blame {
 
     /**
      * Collects the evidence on a failing test program, and registers it for bisection. All evidence is collected now,
-     * because the VMs are shut down by the time that bisection has found the patch.
+     * because the VMs may be shut down by the time that bisection has found the patch.
      */
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         KernelCex cex = run.failureReporter().cex(withSourceLines(finding), fileToReplay(test));
@@ -183,7 +182,7 @@ final class Blame {
 
     /**
      * Some failures show only after earlier programs have run in the same boot. If the last program, which fails, runs
-     * no changed code, then an earlier program has caused the damage.
+     * no changed code, then the earlier programs are blamed.
      */
     private static boolean blamesEarlierProgram(Finding finding, CoverageReport ofLastProgram) {
         return !finding.earlier().isEmpty()

@@ -70,8 +70,9 @@ record Budgets(Budget given, Set<Purpose> planned) {
     }
 
     /**
-     * Returns the budgets for a further search's index. Such a search uses the index from its first step. The budget
-     * for building the index is the same as in the first search, so that both find the same index in the cache.
+     * Returns the budgets for the index of a search for deleted lines. Such a search uses the index from its first
+     * step. The budget for building the index is the same as in the first search, so that both find the same index in
+     * the cache.
      */
     KernelSearch.Indexing indexingOfFurtherSearch() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), /* earlySearchSteps= */ 0);

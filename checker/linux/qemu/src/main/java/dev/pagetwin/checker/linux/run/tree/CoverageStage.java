@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The stage of {@code linux check} that measures which changed lines of a patch series have run.
+ * Measures which changed lines of a patch series have run. Only {@code linux check} takes step 2 below.
  *
  * <p>The coverage of added lines is already known from the first search for failures, which ran test programs on the
  * patched kernel. A deleted line exists only in the base, the kernel without the series. Covering the deleted lines

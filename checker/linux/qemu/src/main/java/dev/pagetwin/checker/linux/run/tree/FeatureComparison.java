@@ -18,7 +18,7 @@ import java.util.List;
  * zswap, is detected by a <em>probe</em>, a small program that uses it. {@link Blame} reports the differences.
  */
 record FeatureComparison(KernelPair pair) {
-    /** A result for each feature in which the two kernels differ. */
+    /** A result for each feature in which the two kernels differ. A new feature counts only if its probe completes. */
     List<TestResult> differences(Capabilities patchedFeatures) {
         List<TestResult> results = new ArrayList<>();
         for (Evidence difference : ComparisonEvidence.ofFeatures(pair.baseFeatures(patchedFeatures), patchedFeatures)) {

@@ -57,8 +57,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #boot}, but also boots the guests for the first two threads of a search in the background. The
-     * search has not started yet, so these boots do not slow it down.
+     * Like {@link #boot}, but also boots the guests for the first two threads of a search in the background, unless the
+     * search uses a cluster or only one thread.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         boolean searchesOnCluster = session.settings().cluster() != null;

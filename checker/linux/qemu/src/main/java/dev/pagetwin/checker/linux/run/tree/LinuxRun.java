@@ -107,7 +107,7 @@ final class LinuxRun {
         return runWithSeries(pair, run -> pair.explore(run, request));
     }
 
-    /** Runs saved counterexamples or programs again. */
+    /** Runs saved counterexamples again. */
     KernelReport replay(List<KernelInput> inputs, DebugRequest debug) {
         Consumer<KernelRun> command = run -> {
             new KernelReplay(run)

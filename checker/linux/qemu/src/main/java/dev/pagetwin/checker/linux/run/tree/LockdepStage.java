@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link LockChange}).
  *
  * <p>Lockdep makes a kernel several times slower, so the first search for failures runs without it. If that search has
- * found nothing, this stage builds the patched kernel and its base (the kernel without the series) again with lockdep,
- * and runs the {@link LockdepTests} on them.
+ * not failed the run, this stage builds the patched kernel and its base (the kernel without the series) again with
+ * lockdep, and runs the {@link LockdepTests} on them.
  */
 final class LockdepStage {
     /** The share of the remaining progress bar that the two builds take. */
@@ -38,9 +38,7 @@ final class LockdepStage {
 
     private final Session session;
 
-    /**
-     * The first line of the series that changes locking. Null if there is none, or if the kernels have lockdep anyway.
-     */
+    /** The first locking call that the series changes. Null if there is none, or if the kernel has lockdep anyway. */
     private final @Nullable LockChange lockChange;
 
     LockdepStage(Session session) {
@@ -67,7 +65,7 @@ final class LockdepStage {
     }
 
     /**
-     * Builds and tests both kernels with lockdep. Returns {@code earlier} plus the failed and inconclusive results.
+     * Builds and tests both kernels with lockdep. Returns {@code earlier} plus new failures and inconclusive results.
      *
      * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
@@ -91,7 +89,7 @@ final class LockdepStage {
         }
     }
 
-    /** Returns the failed and inconclusive results. A broken base gives none, since that is not the series' fault. */
+    /** Returns new failures and inconclusive results. A broken base gives none, since the series is not to blame. */
     private List<TestResult> buildAndTest(
             SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
         Budget budget = budgets.forSearchFromKnownCalls(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
@@ -130,7 +128,7 @@ final class LockdepStage {
         }
     }
 
-    /** Runs the {@link LockdepTests}. Returns only the failed and inconclusive results. */
+    /** Runs the {@link LockdepTests}. Of the test results, keeps only new failures and inconclusive results. */
     private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
         if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;

@@ -34,7 +34,7 @@ record LockdepTests(UserTests userTests, SeriesResults earlier, KernelSummary su
 
     /** If the base warns or crashes in some programs too, says that their lock order was not checked. */
     private void reportCrashesOfBase(KernelRun run) {
-        // A known bug is one that the base has too.
+        // A known bug is not blamed on the series, usually because the base has it too.
         List<String> reportsOfBase = run.reportedBugs().stream()
                 .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrashOrBreach())
                 .map(bug -> bug.finding().failure().title())

@@ -14,10 +14,10 @@ import java.util.List;
  *
  * @param ranOnPatched the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified
- * @param samplePrograms a sample of the test programs: those that failed, and a few for each path through the changed
- *     code. They later run on the base, to cover the lines that the series deletes
- * @param callsReachingPatch the system calls that ran changed code, from which another search can start. Each is given
- *     as a {@link State}, which lists the calls that lead up to it and ends with the call itself
+ * @param samplePrograms a sample of the test programs: those that show a regression, and a few for each path through
+ *     the changed code. They later run on the base, to cover the lines that the series deletes
+ * @param callsReachingPatch the calls that reached the patch and did something new; another search can start from them.
+ *     Each is a {@link State}, which lists the calls that lead up to it and ends with the call itself
  * @param baseFailures the failures that the base has shown
  */
 record SeriesResults(

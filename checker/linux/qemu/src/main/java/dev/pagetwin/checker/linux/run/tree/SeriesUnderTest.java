@@ -56,7 +56,7 @@ final class SeriesUnderTest implements OpenKernel {
      * Runs the user's tests, and no others. If there is a series, they may also run on the base, for comparison.
      *
      * @throws BadInput if the series cannot be read or built, or {@code --no-functional-change} has no patch
-     * @throws Unsupported if setup is interrupted
+     * @throws Unsupported if setup is interrupted, or the build fails through no fault of the series
      */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
@@ -134,7 +134,7 @@ final class SeriesUnderTest implements OpenKernel {
             if (fatalModelFailures.isEmpty()) {
                 throw e;
             }
-            // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
+            // The series is not to blame for the missing build. The failures on the model are reported anyway.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.note(Topic.KERNEL, "not built: " + line));
             return summary.report(modelFailures, context, UNUSED_PASS_MESSAGE);
         }

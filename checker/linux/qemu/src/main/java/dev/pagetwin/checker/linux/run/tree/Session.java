@@ -67,7 +67,7 @@ record Session(
         return BuiltKernelVm.of(build, kernels.target());
     }
 
-    /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
+    /** Whether more search could change the verdict: no result fails the run, and no stop is requested. */
     boolean canStillPass(SeriesResults results) {
         return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::failsRun);
     }
@@ -98,8 +98,8 @@ record Session(
      * <p>Without patches, a listed bug does not fail the run. So only the lists for this kernel's stable series, such
      * as 6.12, are used.
      *
-     * <p>With patches, a failure is excused only if the kernel without the series has it too. A listed bug merely makes
-     * pagetwin try harder to reproduce it on that kernel. So the lists of all releases can safely be used.
+     * <p>With patches, the lists of all releases are used. A listed bug then excuses a failure only if that runs no
+     * changed line or does not repeat. Otherwise pagetwin merely tries harder to reproduce it without the series.
      */
     private List<Path> knownBugs() {
         return series().patches().isEmpty()

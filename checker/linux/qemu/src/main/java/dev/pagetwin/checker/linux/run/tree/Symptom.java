@@ -80,7 +80,7 @@ interface Symptom {
     }
 
     /**
-     * For a feature, such as zswap, that the series adds or breaks. A kernel is bad if it differs from the unpatched
+     * For a feature, such as zswap, that the series breaks. A kernel is bad if it differs from the unpatched
      * kernel in that feature.
      *
      * @param difference the test result that names the feature

@@ -93,8 +93,8 @@ public final class Journal implements Engine {
 
     /**
      * Removes from a result the coverage that earlier results have reported already. Coverage takes most of a result's
-     * space, and the search needs only the new part. A transition keeps all its code if any of it is new, and else
-     * none.
+     * space, and the search needs only the new part. A transition keeps all its code if any of it is new in its
+     * {@link Category}, and else none.
      */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);

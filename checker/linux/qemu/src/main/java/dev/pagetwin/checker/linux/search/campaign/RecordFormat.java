@@ -69,7 +69,7 @@ final class RecordFormat {
      * Reads a file, and returns the text for {@link #decode}.
      *
      * @throws IOException if the file cannot be read
-     * @throws FormatException if it has more than {@code limit} bytes, or a wrong checksum
+     * @throws FormatException if it has more than {@code limit} bytes, another format or a wrong checksum
      */
     public static String read(Path file, int limit) throws IOException {
         byte[] bytes;

@@ -39,9 +39,9 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
             String error,
             @Nullable Failure crash) {
         /**
-         * Returns the result, or throws what the job would have thrown in this process.
+         * Returns the result, or throws the error or the crash.
          *
-         * @throws GuestException if QEMU fails
+         * @throws GuestException if QEMU or the worker's setup has failed
          * @throws Runner.Crash if the kernel crashes with no program running
          */
         JobResult orThrow() {

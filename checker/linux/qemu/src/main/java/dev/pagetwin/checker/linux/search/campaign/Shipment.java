@@ -32,8 +32,8 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * two need not share a file system.
  *
  * <p>At its first job, a node <em>installs</em> the shipment: it copies the kernel files to temporary files, and
- * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the node gets another shipment or
- * ends.
+ * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the node gets another shipment,
+ * releases this one, or ends.
  *
  * @param originJson an {@link Origin}, as JSON
  * @param files the kernel images and initramfs files, by their path on the driver. Each value comes from

@@ -18,7 +18,7 @@ public final class Store {
     private final Consumer<String> problems;
     private boolean writable = true;
 
-    /** Another campaign gets another subdirectory. {@code problems} gets a line if that cannot be written. */
+    /** Each campaign has its own subdirectory of {@code parent}. A failure to write goes to {@code problems}. */
     public Store(Path parent, Campaign campaign, Consumer<String> problems) {
         this.directory = parent.resolve("search-" + campaign.digest());
         this.problems = problems;

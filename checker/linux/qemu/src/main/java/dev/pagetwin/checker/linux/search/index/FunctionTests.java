@@ -15,11 +15,10 @@ import java.util.Map;
  * later patch to the function can be tested at once. A test is either a saved counterexample or an
  * {@link IndexCandidate}, made from a {@link Transition}: one system call, made in one state of memory.
  *
- * <p>The instructions that a test ran within the function are its <em>path</em>. For each path, within the limit of
- * {@link #MAX_PATHS}, this class keeps:
+ * <p>The instructions that a test ran within the function are its <em>path</em>. For each path, this class keeps:
  *
  * <ul>
- *   <li>The cheapest candidate that took it.
+ *   <li>The cheapest candidate that took it, subject to {@link #MAX_PATHS}.
  *   <li>Each candidate that brings a new <em>feature</em> to the path: a type of call, or a property of the memory. For
  *       example, if the path has been taken only on small pages, then a call with {@code folio=pmd} is kept too,
  *       since a bug may show only there. This is done only for a path that was the first to run some instruction.

@@ -24,7 +24,7 @@ record IndexCandidate(State after, boolean hasNoCall, long cost, BitSet features
      */
     private static final long UNCHECKED_COST = 1L << 32;
 
-    /** The penalty for a transition with an injected failure. Such a transition is worse than any unchecked one. */
+    /** The penalty for a transition with an injected failure or SIGKILL. That is worse than any unchecked one. */
     private static final long INJECTED_COST = 2 * UNCHECKED_COST;
 
     /** The penalty for a transition that only builds its state, and tests no call. This is the worst of all. */

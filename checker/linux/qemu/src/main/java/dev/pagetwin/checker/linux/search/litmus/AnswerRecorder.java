@@ -91,9 +91,9 @@ final class AnswerRecorder {
         return new PageProbes(worker, program, callsAtSnapshot, number).read(trace, wantedNames);
     }
 
-    /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */
+    /** Returns the kernel code that ran from the call with {@code delay=*} on, or in all calls if there is none. */
     private Code codeOfCalls(Trace trace) {
-        // Turn an index into a number, counted from 1. The index is -1 if no call is preempted.
+        // Turn an index into a number, counted from 1. The index is -1 if no call has delay=*.
         int firstCallNumber = variant.sweptDelayCall() + 1;
         return trace.coverageOfCalls(firstCallNumber, variant.program().calls().size());
     }

@@ -18,7 +18,7 @@ import java.util.Set;
  *   <li>With {@code fail-nth=*}, the call's first allocation fails, then its second, and so on. An
  *       {@link InjectionCount} job finds how many failures can be injected.
  *   <li>With {@code delay=*}, a racing call preempts the call after a varying number of instructions. The race is
- *       rearranged into {@link Variant}s, so that each racing call is the preempted call once. For each variant, a
+ *       rearranged into {@link Variant}s, so that each racing call is preempted in turn. For each variant, a
  *       {@link Profiling} job finds the promising delays.
  * </ul>
  *
@@ -47,8 +47,8 @@ record CasePlanner(Capabilities kernel, LitmusJobQueue queue, Set<String> notes)
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, isBeyondSpecification);
         if (program.uses(Arg.RACE) && (isBeyondSpecification || sweepsDelay)) {
-            // Also run the racing calls one after the other. Only this run gets all checks, and is compared with the
-            // unpatched kernel. It only looks for failures: the values that it observes are not shown in the report.
+            // Also run the racing calls one after the other. A race may be unchecked, and is not compared with the
+            // unpatched kernel. This run only looks for failures: the values that it observes are not shown.
             queue.addSingleRun(testCase, Variant.withoutOutcome(program));
         }
         for (Variant variant : variants) {

@@ -25,7 +25,7 @@ import java.util.List;
 record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observeNumber) {
     /**
      * Runs the program again up to the {@code observe} call, and then makes the probes. The user did not write the
-     * probes, so their results are not checked, and only a crash is reported as a failure.
+     * probes, so their results are not checked, and a failure is reported only if {@link Outcome#hasCrashed} holds.
      */
     Outcome run(Runner runner, List<Call> probes) {
         Program probing = program.firstCalls(observeNumber - 1).followedBy(probes);

@@ -65,8 +65,8 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
      * <ul>
      *   <li>the program has a memory limit; or
      *   <li>it asks for a larger guest, as it does for hibernation; or
-     *   <li>after its first use of the file, it makes a call that leaves all data and VMAs as they are. The calls that
-     *       reclaim pages are of this kind.
+     *   <li>after its first use of the file, it makes a call other than {@code observe} that leaves all data and
+     *       VMAs as they are. The calls that reclaim pages are of this kind.
      * </ul>
      */
     private boolean mayHaveReclaimedFile() {

@@ -150,7 +150,7 @@ public final class Sweep implements Column {
         // Measurements, such as costs and counters, are left out of the comparison.
         List<RunOutcome> ownOutcomes = runsOf(testCase).outcomesWithoutMeasures();
         List<RunOutcome> baseOutcomes = base.runsOf(testCase).outcomesWithoutMeasures();
-        // A case cannot be compared if it fixes a delay, or which allocation fails. The same number would mean a
+        // A case cannot be compared if it gives a number for delay or fail-nth. The same number would mean a
         // different place in each build of the kernel.
         boolean comparable = testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
         if (!comparable || Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {

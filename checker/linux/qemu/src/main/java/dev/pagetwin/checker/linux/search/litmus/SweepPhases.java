@@ -38,7 +38,7 @@ final class SweepPhases {
     /** Turns cases and delays into jobs, each a batch of runs. Adds the results of the jobs to {@link #results}. */
     private final LitmusSource source;
 
-    /** The sentence of the report that says which delays were tried. Each finished phase replaces it. */
+    /** The sentence of the report that says which delays were tried. Phases 2 and 3 replace it when they finish. */
     private String sentenceOnTriedDelays = "no sweep finished";
 
     /** How many likely delays the budget has left out. */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * call      the number of the call at which it showed, or 0
  * message   what was found and what was expected
  * amount    only for a leak
- * value     only for a wrong read
+ * value     only for a wrong value, such as a tag or a result
  * | any lines of detail, such as the kernel's report
  * </pre>
  */
@@ -55,7 +55,7 @@ final class CexFailureParser {
         Failure.Source source = parseEnum(Failure.Source.values(), reader.readField("oracle"));
         // The title of a crash may name the task that crashed. Remove that name.
         String title = Headlines.withoutTask(reader.readField("failure"));
-        // "WARNING in unuse_pte" gives the kind WARNING and the subject unuse_pte. Other titles name a broken rule.
+        // "WARNING in unuse_pte" gives the kind WARNING and the subject unuse_pte. Some titles name a broken rule.
         Failure fromTitle = Failure.parseTitle(source, title);
         int call = reader.readNumberField("call", program.calls().size());
         String message = reader.readField("message");

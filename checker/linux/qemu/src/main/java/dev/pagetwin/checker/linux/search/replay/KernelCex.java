@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
  *   <li>The programs, each a {@code setup} line followed by numbered calls. They run in one boot. Usually there is only
  *       one.
  *   <li>The failure: the fields {@code oracle} (the check that found it), {@code failure}, {@code call} and
- *       {@code message}; {@code amount} for a leak; {@code value} for a wrong read; and then lines of detail, each
- *       after a vertical bar.
+ *       {@code message}; {@code amount} for a leak; {@code value} for a wrong value, such as a tag or a result;
+ *       and then lines of detail, each after a vertical bar.
  * </ol>
  *
  * @param kernel the kernel's release
@@ -61,7 +61,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return Setting.parse(ReplayLine.argumentsOf(replay, "--set"));
     }
 
-    /** Returns this counterexample without the absolute paths of its author's machine, for sending it to others. */
+    /** Returns a copy for sending to others, with placeholders for absolute host paths in the replay options. */
     public KernelCex withoutHostPaths() {
         return new KernelCex(kernel, pageSize, ReplayLine.withoutHostPaths(replay), finding);
     }
@@ -133,7 +133,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return String.join("\n", lines) + "\n";
     }
 
-    /** Returns the value of the field {@code value}, which describes a wrong read. */
+    /** Returns the value of the field {@code value}, which describes a wrong value, such as a tag or a result. */
     private static String printMismatch(Violation.Mismatch mismatch) {
         String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
         return Output.lowerCaseName(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule()

@@ -40,8 +40,9 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
      *
      * @param end whether the replay passed (COMPLETED), failed (DIVERGED), ended early (ABANDONED) or was skipped
      *     (NOT_APPLICABLE)
-     * @param message what was tested, or why the replay ended early or was skipped. Empty if it failed
-     * @param failures every failure that showed, even if the file records a different one. Empty unless the replay
+     * @param message what was tested, or why the replay ended early or was skipped. After a failure it is empty, except
+     *     that a replay of steps describes the failure
+     * @param failures the failures that showed, even if the file records a different one. Empty unless the replay
      *     failed
      */
     public record Result(ReplayEnd end, String message, List<Finding> failures) {
@@ -52,11 +53,11 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
 
     /**
      * Replays a counterexample. If it has a race or an injected allocation failure, the right timing may differ on this
-     * kernel. So the replay also tries other values of {@code delay} (when the racing call is preempted) and
-     * {@code fail-nth} (which allocation fails).
+     * kernel. So if the recorded failure does not show, the replay tries other values of {@code delay} (when the racing
+     * call is preempted) and {@code fail-nth} (which allocation fails).
      *
      * @param codeOfInterest kernel instructions, such as those that a patch changes. Other timings are tried only if
-     *     the program runs some of them. With {@link Code#NONE}, that restriction does not apply
+     *     the last program runs some of them. With {@link Code#NONE}, that restriction does not apply
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot
      */

@@ -171,7 +171,7 @@ public final class AddressSpace {
      */
     public String stateDigest(List<PageState> pages) {
         List<Vma> vmas = windows().sampledVmas();
-        // withoutLruFlags() drops a page's place in the LRU lists, which would make too many states look different.
+        // withoutLruFlags() drops the flags of LRU ageing, which would make too many states look different.
         List<Integer> pageHashes =
                 pages.stream().map(page -> page.withoutLruFlags().hashCode()).toList();
         // If the effect of a call does not show in the pages, the call itself must tell the states apart.

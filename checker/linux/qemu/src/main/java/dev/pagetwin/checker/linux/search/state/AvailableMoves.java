@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * The {@link Move}s that a search may make in a state of memory: those of the {@link MoveCatalog} that the kernel
  * supports and the state allows. {@link AddressSpace#then} may still refuse a few.
  *
- * @param all each variant of each call, on the whole folio and on its parts, by each process
+ * @param all the variants of the calls, on the whole folio and on its parts, by one or two processes
  * @param stateChanging the few moves that put pages into other states. The search makes further moves after these.
  */
 public record AvailableMoves(List<Move> all, List<Move> stateChanging) {

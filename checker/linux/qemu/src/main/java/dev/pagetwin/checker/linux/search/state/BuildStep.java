@@ -14,7 +14,7 @@ public record BuildStep(Scope scope, Action action, Move move) {
     public enum Scope {
         /** The pages that have the step's value: one half if the state halves its dimension, and else all. */
         OWN,
-        /** The half that does not have the value of the halved dimension. */
+        /** The half that does not have the value of the halved dimension. If no dimension is halved, the lower half. */
         REST,
         BOTH
     }

@@ -12,9 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * dimension. The dimensions are read from the resource {@code dimensions.txt}.
  *
  * @param describesPage whether the dimension is about the page itself, as {@code backing} is, and not about its
- *     surroundings. The search tests all triples of values of such dimensions, but only all pairs of the others
- * @param rare whether the non-default values are slow or weaken the checks. The search then uses them only where it
- *     needs them to test a pair
+ *     surroundings. A {@link CoveringArray} covers triples of values of such dimensions, and not only pairs
+ * @param rare whether the non-default values are slow or weaken the checks. A {@link CoveringArray} then uses them only
+ *     where they cover a further pair
  * @param values the possible values, with the default first
  */
 public record Dimension(String name, boolean describesPage, boolean rare, List<Value> values) {

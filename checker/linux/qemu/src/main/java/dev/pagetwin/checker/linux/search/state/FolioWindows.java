@@ -49,7 +49,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
 
     /**
      * Returns the ranges that a test checks at its end. For each process, these are the folio and every other window in
-     * which the process has a VMA.
+     * which the process maps the head, middle or tail page.
      */
     List<Range> usedWindows() {
         Set<Range> windows = new LinkedHashSet<>();

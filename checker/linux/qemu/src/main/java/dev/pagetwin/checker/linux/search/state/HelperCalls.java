@@ -52,8 +52,9 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
      * Returns a call that drains the per-CPU LRU batches.
      *
      * <p>move_pages() drains them, even if the page that it should move is unmapped. So it is called on a page where it
-     * has no other effect: the unmapped page after the second window. If move_pages() is not available, the call reads
-     * the system's counters instead. That also drains the batches, but it is slower and can hide a leaked page.
+     * has no other effect: the unmapped page after the second window. If move_pages() is not available, or that page is
+     * outside the test range, the call reads the system's counters instead. That also drains the batches, but it is
+     * slower and can hide a leaked page.
      */
     Call drainLruBatches() {
         // The first two windows are adjacent, and start at page 0.
@@ -72,8 +73,8 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
         }
         ranges.forEach(range -> evicting.add(AddressSpace.callOnRange(Call.of(CallType.PAGEOUT), range)));
         evicting.addAll(awaitIo());
-        // MADV_PAGEOUT leaves a page in memory in two cases: in the swap cache if the I/O is asynchronous (SLOW_IO),
-        // and mapped if KSM has shared it. Only a reclaim of the whole memory cgroup then removes the page.
+        // MADV_PAGEOUT leaves a page in the swap cache if the I/O is asynchronous (SLOW_IO), and leaves it mapped if
+        // KSM has shared it. A reclaim of the whole memory cgroup then removes the page.
         boolean mayStayInMemory = space.memory().setup().has(Arg.SLOW_IO) || space.hasCalled(CallType.KSM);
         if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
             if (space.hasCalled(CallType.KSM)) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param windows the first page of each window
  */
 record Mapping(Call setup, Call mmap, List<Integer> windows) {
-    /** The fewest pages that a test maps, unless it uses hugetlb. A test of small pages maps this many. */
+    /** The fewest pages that a test maps, unless it uses hugetlb. It is the default length for small pages. */
     private static final int MIN_PAGES = 4;
 
     private static final int SMALLEST_PAGE_SIZE = 4096;
@@ -35,7 +35,7 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
     /**
      * Builds the two calls for a test.
      *
-     * @param values the properties that the test's pages should have, such as {@code folio=mthp}. Each has settings,
+     * @param values the properties that the test's pages should have, such as {@code folio=mthp}. Some have settings,
      *     such as {@code order=2}, which become arguments of the two calls
      */
     static Mapping of(Capabilities kernel, List<Value> values) {

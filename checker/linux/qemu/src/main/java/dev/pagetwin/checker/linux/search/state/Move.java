@@ -28,7 +28,7 @@ public record Move(Call call, Part part, Destination to) {
     public enum Destination {
         /** The address range directly after the place where the folio was first mapped. */
         BESIDE,
-        /** An address range further away, which is not aligned to the folio's size. */
+        /** A range further away, which is not aligned to the folio's size. Like BESIDE if the test has none. */
         FAR,
         /** No other range: mremap grows the VMA in place, and userfaultfd puts a page at the other end of the folio. */
         WITHIN

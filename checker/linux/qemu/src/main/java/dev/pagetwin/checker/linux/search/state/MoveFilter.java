@@ -62,7 +62,7 @@ record MoveFilter(
     private static Set<Condition> conditionsOf(Capabilities kernel, StartState start) {
         Mapping mapping = Mapping.of(kernel, start.values());
         // Some calls have a weight above 0 only if the program is unchecked (the specification does not judge its
-        // reads), or stores few different values (so that KSM can merge pages). Assume both, to keep these calls.
+        // reads). Assume that it is, to keep these calls.
         Set<Condition> conditions = Condition.ofSetup(mapping.setup().with(Arg.UNCHECKED, true), kernel.pmdOrder());
         conditions.add(Condition.FEW_VALUES);
         if (Mapping.mapsFile(mapping.mmap())) {

@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param calls the interrupted call, with its {@link Arg#DELAY}, followed by the calls of the second thread
  * @param observation the calls that report the states of the pages after the race
  * @param readBack the calls that then swap the pages out and read them back
- * @param unchecked whether the specification leaves the race's results open. The race can then fail only by a crash,
- *     or by breaking a TLB rule or an invariant
+ * @param unchecked whether the specification leaves the race's results open. Other checks, such as those for crashes,
+ *     TLB rules and invariants, still apply
  */
 public record Race(Program prefix, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /**
@@ -66,8 +66,8 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
      * Returns this race with other timing.
      *
      * @param delay the first call is interrupted after this many instructions
-     * @param resume the second call is interrupted in turn after this many instructions, and the first thread
-     *     continues. With 0, the second call is not interrupted
+     * @param resume on one CPU, the second call is interrupted in turn after this many instructions, and the first
+     *     thread continues. With 0, the second call is not interrupted
      */
     public Race withTiming(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);

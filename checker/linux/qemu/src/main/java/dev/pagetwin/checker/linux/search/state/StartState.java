@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state is written as the list of its non-default values, such as {@code backing=shared,folio=pmd}. Not every
  * combination can be built; {@link ValidStartStates} knows which are valid.
  *
- * <p>The dimension {@code half} is special: its values are names of other dimensions. With
+ * <p>The dimension {@code half} is special: its non-default values name other dimensions. With
  * {@code place=swap,half=place}, only half of the pages are swapped out. Such a state is <em>halved</em>.
  *
  * <p>A value may have <em>claims</em>, which say what the kernel should report about the pages. For example,

@@ -105,7 +105,7 @@ final class StartStateBuilder {
         };
     }
 
-    /** Returns the calls that store to the start of each page, and for a file also to the page's last 16 bytes. */
+    /** Returns the calls that store to the start of each accessed page, and for a file also to its last 16 bytes. */
     private List<Call> write(Range pages, AddressSpace space) {
         List<Call> stores = new ArrayList<>();
         if (Mapping.mapsFile(mapping.mmap())) {

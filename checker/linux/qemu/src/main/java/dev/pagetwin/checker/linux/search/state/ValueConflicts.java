@@ -137,8 +137,8 @@ final class ValueConflicts {
 
     /**
      * Returns the calls that the kernel must support to build a value. Steps that depend on the dimension {@code half}
-     * are left out. For example, {@code place=swap} uses zswap only in some states where half the pages are swapped,
-     * and must stay available on a kernel without zswap.
+     * are left out. For example, {@code place=swap} turns zswap off and on only with {@code half=zswap}, and must stay
+     * available on a kernel without zswap.
      */
     private static List<Call> requiredCalls(Value value) {
         List<Call> calls = new ArrayList<>();

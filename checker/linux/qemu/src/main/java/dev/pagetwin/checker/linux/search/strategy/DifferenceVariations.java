@@ -64,7 +64,7 @@ final class DifferenceVariations {
 
     /**
      * Returns the new values of each variation. The first variation resets about half of the start state's values to
-     * their defaults. Each further variation changes one value, such as the backing.
+     * their defaults. Each further variation asks for one new value, such as the backing.
      */
     private List<List<Value>> drawChanges(DifferingState cause, int count) {
         List<Value> otherValues = dice.shuffled(Dimension.VALUES);

@@ -32,7 +32,7 @@ final class DistantStates extends TransitionSource {
     /** How many values {@link #drawTargetState} draws to change a start state. */
     private static final int VALUES_CHANGED = 12;
 
-    /** Start states in which every valid pair of values occurs at least once. They are used in rotation. */
+    /** Start states that cover every valid pair of values, unless the user has named others. Used in rotation. */
     private final List<StartState> coveringStarts;
 
     /** Whether this generator stops once a call has run code that the patch changes. */
@@ -58,8 +58,8 @@ final class DistantStates extends TransitionSource {
     }
 
     /**
-     * Returns a generator that stops once a call has run code that the patch changes. Other generators need such a call
-     * to start from, and none may be known when the search begins.
+     * Returns a generator that stops once a call without an injected failure has run code that the patch changes. Other
+     * generators need such a call to start from, and none may be known when the search begins.
      */
     static DistantStates untilPatchRuns(TransitionPlanner planner, List<StartState> coveringStarts) {
         return new DistantStates(planner, coveringStarts, /* endsAtPatch= */ true);

@@ -25,7 +25,7 @@ final class ErrorPathLeakChecks implements Source {
     }
 
     /**
-     * Whether a call had an injected failure and is relevant to the patch under test. The search leaves a call's effect
+     * Whether a call had an injected failure and its effect was checked. The search leaves a call's effect
      * unchecked only if the call has missed the patch.
      */
     private static boolean needsLeakCheck(Transition transition) {

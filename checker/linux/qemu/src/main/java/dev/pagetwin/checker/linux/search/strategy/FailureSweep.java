@@ -20,9 +20,10 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
  *
  * <ul>
  *   <li>If the call has the argument {@link Arg#KILL}, its process is killed at a few random moments of the call.
- *   <li>Otherwise the call's first allocation or swap I/O fails ({@code fail-nth=1}), then its second, and so on, until
- *       the call has nothing left to fail. If the sweep must stop earlier, it counts as {@link Counter#CAPPED}. A later
- *       sweep can continue it: given a call with {@code fail-nth=24}, it starts at 25.
+ *   <li>Otherwise the call's first allocation fails ({@code fail-nth=1}), then its second, and so on, until the call
+ *       has nothing left to fail. With {@code io=fallible}, swap I/O counts too. If the sweep reaches a limit first, it
+ *       counts as {@link Counter#CAPPED}. A later sweep can continue it: given a call with {@code fail-nth=24}, it
+ *       starts at 25.
  * </ul>
  *
  * @param from the state of memory before the call

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The calls come from three places. The first always has priority. The other two share the remaining jobs.
  *
  * <ol>
- *   <li>Calls with more allocations than one job may fail. A further job continues where the last job stopped.
+ *   <li>Calls whose job reached its limit before it had failed every allocation. A further job may continue there.
  *   <li>Calls that are known to enter a function that the patch changes, if a failure is injected.
  *   <li>The {@link Corpus}, which holds the search's earlier tests. Such a test is a {@link Transition}: one call (a
  *       {@link Move}) in one state of memory. A novel one gets a job for each kind of {@link Injection}, if its call

@@ -22,7 +22,7 @@ import java.util.Set;
  * {@link Transition}: one call, made in one state of memory. The new tests are of two kinds, and run as one job:
  *
  * <ol>
- *   <li>Similar calls instead of the transition's call.
+ *   <li>Similar calls, and a few that reach the patch, instead of the transition's call.
  *   <li>Further calls after the transition's call, since a wrong state may do harm only later.
  * </ol>
  *
@@ -94,7 +94,7 @@ final class FollowingCalls extends TransitionSource {
         moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
         // A read-back swaps the pages out and checks their contents. If the transition's call has run the patch, the
         // pages may be damaged already, so every new move gets a read-back. Otherwise a new move gets a read-back only
-        // if that move itself runs the patch.
+        // if that move itself runs the patch. The planner may override both choices.
         TransitionChecks checks =
                 transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN;
         return planner.plan(after, moves, checks);

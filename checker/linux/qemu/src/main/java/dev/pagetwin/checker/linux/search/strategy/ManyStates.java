@@ -79,7 +79,8 @@ final class ManyStates implements Source {
 
     /**
      * Returns a transition's start state with one new value, or unchanged if no value fits. The new value is the least
-     * tried among those that are compatible with the state's backing and folio size.
+     * tried among those that are compatible with the state's backing and folio size. Other values that conflict with it
+     * change too.
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();

@@ -86,8 +86,8 @@ final class PromisePrograms implements Source {
             if (base != null) {
                 compareTaggedCall(worker, outcome, base.forgetPrefixAndGetRunner());
             }
-            // Some calls are invalid on purpose, and the kernel must refuse them. No other part of the search makes
-            // such calls, so their error paths are checked for memory leaks here.
+            // The kernel must refuse the calls mte.refusal and guest.refusal. No other part of the search makes them,
+            // so a program with one is checked for memory leaks here, if it has run changed code.
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse
@@ -102,8 +102,8 @@ final class PromisePrograms implements Source {
         }
 
         /**
-         * Reports a failure. A program that was written for one promise can break a different promise. The failure then
-         * has the kind BROKEN_PROMISE, and is also counted for the promise that its subject names.
+         * Reports a failure. A failure of the kind BROKEN_PROMISE is also counted for the promise that its subject
+         * names, which need not be the one that the program was written for.
          */
         private static void report(Worker worker, Outcome outcome) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);

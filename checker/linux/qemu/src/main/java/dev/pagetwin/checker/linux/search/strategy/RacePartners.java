@@ -22,7 +22,7 @@ import java.util.Set;
 
 /**
  * Chooses the calls to race against a call that the search has already tested on its own. The chosen calls are the
- * tested call's <em>partners</em>. There is one partner for each {@link Role}.
+ * tested call's <em>partners</em>. There is at most one partner for each {@link Role}.
  *
  * <p>The earlier test is a {@link Transition}: one call in one state of memory. A call is given as a {@link Move},
  * which names a {@link Part} of the folio under test, such as its head page.

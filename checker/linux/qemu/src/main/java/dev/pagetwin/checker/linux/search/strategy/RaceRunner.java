@@ -29,7 +29,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param state the state of memory in which the races begin
  */
 record RaceRunner(Worker worker, State state, Dice dice) {
-    /** The budget of a job that runs races, in steps. A step is the cost of an average call. */
+    /**
+     * The budget of a job of {@link ManySchedules} or {@link FlushRaces}, in steps. A step is the cost of an average
+     * call.
+     */
     static final int JOB_STEPS = 2 * SearchBudget.STEPS_PER_JOB;
 
     /**

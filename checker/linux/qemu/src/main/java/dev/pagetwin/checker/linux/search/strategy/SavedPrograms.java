@@ -34,7 +34,7 @@ public final class SavedPrograms implements Source {
     /**
      * Creates the source. The files run in a random order, since neighbours in a directory are alike.
      *
-     * @param redundant the names of the files to leave out, because other files take the same paths through the
+     * @param redundant the names of the files to leave out, because they take no path of their own through the
      *     functions that the patch changes
      */
     public SavedPrograms(List<KernelInput> counterexamples, Set<String> redundant, Dice dice) {
@@ -51,7 +51,7 @@ public final class SavedPrograms implements Source {
         return batch.isEmpty() ? null : new Batch(List.copyOf(batch));
     }
 
-    /** Replays some counterexamples, and records the code that each runs. */
+    /** Replays some counterexamples. If there is no patch, it also records the code that each runs. */
     record Batch(List<KernelInput> inputs) implements Job {
         @Override
         public void run(Worker worker) {

@@ -32,7 +32,7 @@ import java.util.Set;
  * @param reachingPatch transitions that are known to enter a changed function. Each is given as the state after its
  *     call.
  * @param counterexamples the files to replay
- * @param dice the random generator, from which each source splits off a generator of its own
+ * @param dice the random generator, from which those of the planners and sources are split off
  */
 public record SearchPlan(
         Corpus corpus,

@@ -10,7 +10,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Creates the jobs that repeat earlier tests with a check for kernel memory leaks, a {@link LeakCheck}. Such a test is
- * a <em>transition</em>: one call in one state of memory. Transitions with an injected failure are left out.
+ * a <em>transition</em>: one call in one state of memory. Transitions with an injected failure are left out, and so are
+ * those whose effect was not checked.
  */
 final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;

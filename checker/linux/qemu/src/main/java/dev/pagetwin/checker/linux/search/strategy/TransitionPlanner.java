@@ -124,7 +124,7 @@ final class TransitionPlanner {
     }
 
     /**
-     * Plans a transition's move in another state. Sometimes a different process makes the same move first. A few
+     * Plans a transition's move in another state. Sometimes the same move by another process is tested too. A few
      * further moves that may reach the patch are added.
      */
     TransitionPlan repeatIn(State state, Transition transition) {

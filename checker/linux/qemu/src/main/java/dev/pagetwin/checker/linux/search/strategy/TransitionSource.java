@@ -12,9 +12,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The base class of the job generators that test single calls. Each job ({@link TransitionJob}) builds a state of
- * memory in the guest, takes a snapshot, and makes one call after another from that snapshot. A subclass says which
- * calls to test in which states.
+ * The base class of the job generators that test single calls. For each of its states of memory, a job ({@link
+ * TransitionJob}) builds the state in the guest, takes a snapshot, and makes each call from that snapshot. A subclass
+ * says which calls to test in which states.
  */
 abstract class TransitionSource implements Source {
     /** The typical number of states that a job tests. */

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Move}) in one state.
  *
  * <p>A state consists of a {@link StartState} and the calls made since. The start state has one <em>value</em> for each
- * property of the folio under test, such as {@code folio=pmd} or {@code backing=shared}. This class changes one value
- * at a time.
+ * property of the folio under test, such as {@code folio=pmd} or {@code backing=shared}. Most variations change one
+ * value, and any others that conflict with it.
  */
 final class VariedStates extends TransitionSource {
     private static final int TRANSITIONS_PER_JOB = 2;

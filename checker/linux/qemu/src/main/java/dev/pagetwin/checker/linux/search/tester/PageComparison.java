@@ -18,7 +18,8 @@ import java.util.List;
  */
 record PageComparison(Worker worker, int callNumber) {
     /**
-     * Adds the state after a call to the job's result if its pages differ between the kernels.
+     * Adds the state after a call to the job's result if its pages differ between the kernels, unless the call rules
+     * out a comparison.
      *
      * @param transition the record of the tested call
      * @param after the address space after the call, as the specification predicts it

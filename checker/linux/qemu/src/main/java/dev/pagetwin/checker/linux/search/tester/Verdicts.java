@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record Verdicts(Worker worker, Program stateProgram) {
     /**
-     * Judges an outcome. If the program has failed or {@code looksWrong} is set, the base first runs the same program.
+     * Judges an outcome. If the program has failed or {@code looksWrong} is set, the same program first runs on the
+     * base, if there is one.
      */
     Result judgeAndConsultBase(Outcome tested, boolean looksWrong) {
         MeteredKernel base = looksWrong || tested.failure() != null ? worker.base() : null;

@@ -95,8 +95,8 @@ public final class StepReplay {
     }
 
     /**
-     * Runs a program. If it passes and has only small pages, runs it again on a crowded swap device. That is a loop
-     * device, so the kernel must support those. Returns the second outcome only if it is a failure.
+     * Runs a program. If it does not fail, and its settings ask for neither THP nor hugetlb, runs it again on a crowded
+     * swap device, provided that the kernel has loop devices. Returns the second outcome only if it is a failure.
      */
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
         Outcome outcome = checksLeaks ? runner.runWithLeakCheck(program) : runner.run(program);

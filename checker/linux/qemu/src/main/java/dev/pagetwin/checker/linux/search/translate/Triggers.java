@@ -76,7 +76,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             provokeLargeFault(step.mm(), step.va(), modelPmdOrder());
         } else if (op instanceof Pmd.Split step) {
             // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
-            // restores the flag.
+            // clears the flag again.
             script.add(script.callOn(CallType.DONTFORK, step.mm(), step.va(), /* len= */ 1));
             script.add(script.callOn(CallType.DOFORK, step.mm(), step.va(), /* len= */ 1));
         } else if (op instanceof Collapse step) {

@@ -61,7 +61,7 @@ record Conditionals(List<Arm> arms) {
 
             Formula negatedCondition = Formula.parse(arm.condition(), /* asWritten= */ false);
             negatedEarlierConditions.add(negatedCondition);
-            // A header is compiled both as C and as assembly. So if this arm tests __ASSEMBLY__, a later arm may be
+            // A header may be compiled both as C and as assembly. So if this arm tests __ASSEMBLY__, a later arm may be
             // built as well as this one.
             boolean testsLanguage = arm.condition().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));
             earlierArmBuilt = testsLanguage ? Truth.UNKNOWN : earlierArmBuilt.or(built);

@@ -72,7 +72,7 @@ public final class CoverageAdvice {
 
     /**
      * Returns the knobs to suggest to the user. These are the unset knobs that keep lines from running. If a whole
-     * function never ran, the knobs in the last condition on the way to it are added, even if the run has set them.
+     * function never ran, the writable knobs in the last condition before it are added, even if the run has set them.
      */
     private static Set<Knob> knobsWorthSetting(CoverageReport report) {
         Set<Knob> knobs = new LinkedHashSet<>(report.guardingKnobs());

@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>none of the changed code is built or can run;
  *   <li>lines never ran because the run did not set a new {@link Knob} (a run-time setting, such as a sysctl);
  *   <li>a changed function never ran at all, unless {@link #isOnlyCalledFromChangedBranch} excuses it;
- *   <li>fewer than {@code failUnder} percent of the changed lines ran.
+ *   <li>each changed line is folded or exempt (see {@link Status}), so none is known to have run;
+ *   <li>fewer than {@code failUnder} percent of the changed lines ran, not counting folded and exempt lines.
  * </ul>
  *
  * <p>A {@link Gap} is a group of changed lines in one function that are built, but never ran.

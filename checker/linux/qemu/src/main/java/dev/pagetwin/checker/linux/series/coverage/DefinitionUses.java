@@ -103,7 +103,7 @@ final class DefinitionUses {
 
     /**
      * Whether a unit refers to a name. These do not count: the definition of the name, a struct field with the same
-     * name, and an include guard.
+     * name, and an {@code #ifndef} such as an include guard.
      */
     private static boolean refersTo(Unit unit, String name) {
         int position = unit.words().indexOf(name);

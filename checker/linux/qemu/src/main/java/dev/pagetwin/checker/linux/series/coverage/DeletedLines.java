@@ -84,7 +84,7 @@ public final class DeletedLines {
         void run(Program program, BitSet executed);
     }
 
-    /** Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}. */
+    /** Runs programs on the base while a deleted line has yet to run. Adds their instructions to {@code executed}. */
     public void runOnBase(Base base, List<Program> programs, BitSet executed, RunContext context) {
         if (requiredLines.isEmpty()) {
             return;

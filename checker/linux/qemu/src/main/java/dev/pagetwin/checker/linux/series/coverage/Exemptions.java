@@ -28,7 +28,7 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
         }
         SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
         if (function == null) {
-            // The line is in a macro or a table. Its "probe" holds the instructions of the code that uses it.
+            // The line is outside any C function. In a macro or a table, its probe is the code that uses it.
             return reachability.whyUnreachable(
                     HunkProbes.probeOfLine(hunks, line).instructions());
         }

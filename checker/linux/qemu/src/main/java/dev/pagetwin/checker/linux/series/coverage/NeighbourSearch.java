@@ -68,7 +68,7 @@ record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int li
 
     /** Whether the search must stop at a unit: a label, a function's signature, or a unit of an enclosing block. */
     private static boolean endsNeighbourSearch(Unit unit, int depth) {
-        // A unit at depth 0 is in no block at all.
+        // A preprocessor directive has depth 0 even inside a block, and must not end the search.
         boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
         return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
     }

@@ -115,8 +115,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Returns advice for changed lines that depend on another page table layout than this kernel's. The advice points
-     * to the first hunk with such a line, and names the config option that selects its layout.
+     * Returns advice for changed code that behaves differently under another page table layout. The advice points to
+     * the first hunk with such code, and names the config option that selects that layout.
      */
     public List<String> pageTableLayoutAdvice() {
         return new LayoutAdvice(tree, hunks).notes();
@@ -150,8 +150,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Returns the instructions of the added lines. A hunk that only deletes is measured by the code around it, and that
-     * code is left out here.
+     * Returns the instructions of the added C and assembly lines. A hunk that only deletes is measured by the code
+     * around it, and that code is left out here.
      */
     public BitSet instructionsOfAddedLines() {
         BitSet added = new BitSet();
@@ -194,7 +194,7 @@ public final class PatchCoverage {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
             // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
-            // is off. So a line that depends on an unset knob is marked as not run.
+            // is off. Such a line is marked as not run, and so is a folded line that an unset knob guards.
             HunkCoverage corrected = hunk.mapLines(line -> gapFinder.onlySeemsToHaveRun(line) ? line.neverRan() : line);
             measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
         }

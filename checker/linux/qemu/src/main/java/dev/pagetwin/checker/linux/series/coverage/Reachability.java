@@ -57,7 +57,7 @@ final class Reachability {
         this.isUsedByRun = isUsedByRun;
     }
 
-    /** Returns why no copy of a function can run, including its inlined copies. Empty if the function may run. */
+    /** Returns why neither a function nor its inlined copies can run. Empty if one may run, or no reason is found. */
     Optional<Reason> whyUnreachable(SourceFunction function) {
         return reasonByFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
             CallerSearch search = newSearch();
@@ -65,7 +65,7 @@ final class Reachability {
         });
     }
 
-    /** Returns why none of these instructions can run. Empty if at least one may run. */
+    /** Returns why none of these instructions can run. Empty if one may run, or no reason is found. */
     Optional<Reason> whyUnreachable(Set<Integer> instructions) {
         return reasonByInstructions.computeIfAbsent(instructions, code -> {
             CallerSearch search = newSearch();

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Why a changed line is not in the kernel, or cannot run there.
  *
- * @param names the options, functions or interfaces that its kind speaks of
+ * @param names the options, functions or interfaces that the reason's text lists
  */
 public record Reason(Kind kind, List<String> names) {
     public static final Reason NONE = new Reason(Kind.NONE, List.of());

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  *
  * <ul>
  *   <li>In a hunk that adds code, the added lines count.
- *   <li>A hunk that only deletes code counts as one line, whose probe is the remaining code around the deletion.
+ *   <li>A hunk that only deletes code counts as at most one line, whose probe {@link DeletionProbes} chooses.
  *   <li>No line counts in a hunk that {@link HunkFilter} rejects, such as one that changes only comments.
  * </ul>
  *

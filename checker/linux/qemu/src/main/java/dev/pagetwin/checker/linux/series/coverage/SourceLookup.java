@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * function, and ends in the real function that contains the address.
  */
 public final class SourceLookup {
-    /** The C files of memory management and of file systems. */
+    /** The C files of memory management (including fork and MTE) and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
     private final Build build;

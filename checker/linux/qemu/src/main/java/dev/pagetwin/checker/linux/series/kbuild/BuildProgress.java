@@ -74,7 +74,7 @@ final class BuildProgress {
 
     /**
      * Estimates the work of compiling a file. pagetwin compiles most of the kernel with {@code -O1}. A few directories
-     * get the slower {@code -O2}, so the size of their files counts double.
+     * get the slower {@code -O2}. In the main ones, a file's size counts double.
      */
     private static long estimateWork(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);

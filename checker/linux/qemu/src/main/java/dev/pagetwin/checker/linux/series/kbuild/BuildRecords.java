@@ -38,7 +38,7 @@ record BuildRecords(Workspace workspace) {
 
     /**
      * Returns the targets that were compiled for the last kernel. Objects that are left over from earlier kernels are
-     * omitted: they still have a .cmd file, but are no longer linked.
+     * omitted, unless they match {@link #LINKED_APART}: they still have a .cmd file, but are no longer linked.
      */
     List<String> targets(Toolchain tools) {
         Set<String> linked = linkedObjects(tools);

@@ -32,8 +32,8 @@ import java.util.Set;
  */
 record BuildRecovery(Workspace workspace) {
     /**
-     * The directory of Kconfig's stamp files, which {@link #repair} leaves alone. Kconfig replaces them atomically, so
-     * they are never half written. And make needs their times, to tell which options have changed.
+     * The directory of Kconfig's stamp files, which {@link #repair} leaves alone. Its files are empty or replaced
+     * atomically, so they are never half written. And make needs their times, to tell which options have changed.
      */
     private static final String KCONFIG_STAMPS = "include/config";
 
@@ -93,7 +93,7 @@ record BuildRecovery(Workspace workspace) {
         return damaged;
     }
 
-    /** Whether a target is visibly incomplete. {@code buildCompleted} tells whether the last make reached its end. */
+    /** Whether a target is visibly incomplete. {@code buildCompleted} is {@link ObjectSet#hasCompleteBuild}. */
     private boolean isDamaged(KbuildTarget target, boolean buildCompleted) throws IOException {
         Path file = target.file();
         if (target.hasTruncatedCommandFile()) {

@@ -150,9 +150,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         }
     }
 
-    /**
-     * Writes our wrappers for the compiler and for make ({@link Make#RESOURCES}) into the workspace, if they differ.
-     */
+    /** Writes our wrapper scripts and their header ({@link Make#RESOURCES}) into the workspace, if they differ. */
     private void installWrappers() throws IOException {
         for (String name : Make.RESOURCES) {
             Path file = workspace.directory().resolve(name);

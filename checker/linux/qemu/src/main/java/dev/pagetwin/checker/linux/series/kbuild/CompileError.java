@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A kernel does not build because of its sources, and not for a wrong option, a missing tool or a full disk. */
+/**
+ * make has failed to build a kernel, usually because of an error in the sources, or else for lack of a tool that it
+ * runs. A full disk, a signal or a similar problem of the host is not a compile error.
+ */
 public final class CompileError extends BadInput {
     private static final long serialVersionUID = 1;
 
@@ -19,7 +22,7 @@ public final class CompileError extends BadInput {
         this.sources = sources;
     }
 
-    /** The output of the compiler, the linker or make, with paths relative to the tree. */
+    /** An excerpt of the output of the compiler, the linker or make, with paths relative to the tree. */
     public List<String> output() {
         return lines().subList(1, lines().size());
     }

@@ -15,8 +15,8 @@ import java.util.Set;
  */
 record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
     /**
-     * Compiles the changed files. Does nothing if the base is already built: the build of the patched kernel then comes
-     * next, and begins with those files anyway.
+     * Compiles the changed C and assembly files. Does nothing if the base is already built or will build quickly, since
+     * the build of the patched kernel then shows the error soon enough.
      *
      * @throws BadInput if the files fail to compile with the series, but compile without it
      */

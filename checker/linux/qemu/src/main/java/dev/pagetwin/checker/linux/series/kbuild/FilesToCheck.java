@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
  * patch may have broken. The <em>final kernel</em>, which has the whole series, is known to build.
  *
  * <p>Suppose that patch 1 renames a function in a header, and only patch 2 updates the caller in {@code mm/rmap.c}.
- * Then patch 1 breaks a file that it does not change. But since the final kernel builds, a later patch must repair that
- * file. So we need only look at the files that this patch or a later one changes.
+ * Then patch 1 breaks a file that it does not change. But since the final kernel builds, a later patch must repair the
+ * damage, usually in that file. So only the files that this patch or a later one changes are considered.
  *
  * <p>A version of the tree is given as an {@link Overlay}: the files in which it differs from the user's tree.
  */

@@ -42,7 +42,7 @@ import java.util.regex.Pattern;
 record HeaderSetBuilder(SeriesWorkspace seriesWorkspace, SeriesVersions versions, Workspace workspace) {
     /**
      * Matches the files that cannot alter the config: C, header and assembly files outside {@code scripts/}, the
-     * Makefiles of ordinary subdirectories, and MAINTAINERS.
+     * Makefiles of subdirectories outside {@code arch/} and {@code scripts/}, and MAINTAINERS.
      *
      * <p>Objects are reused only if the config cannot change. Suppose that a new header tests {@code CONFIG_X}, and the
      * series also switches that option on. A reused object keeps its old .cmd file, which does not list {@code
@@ -165,7 +165,8 @@ record HeaderSetBuilder(SeriesWorkspace seriesWorkspace, SeriesVersions versions
 
     /**
      * Preprocesses the base's C files that may include one of these headers, and returns their compile commands. A file
-     * counts if its .cmd file mentions the header's file name, such as {@code /mm.h}, in any directory.
+     * counts if its .cmd file mentions the header's file name, such as {@code /mm.h}, in any directory. Files
+     * whose objects can never be reused are left out; see {@link CompileCommand#of}.
      */
     private List<CompileCommand> preprocessIncluders(Preprocessor preprocessor, Set<String> headers)
             throws IOException {

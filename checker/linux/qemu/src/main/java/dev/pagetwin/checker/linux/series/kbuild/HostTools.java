@@ -12,7 +12,8 @@ import java.util.List;
 /** The programs of the host that kbuild runs. pagetwin does not fetch these. */
 public final class HostTools {
     /**
-     * A script that uses each tool. Being on PATH is not enough: gcc needs libc's headers, and flex and bison need m4.
+     * A script that uses the main tools. Being on PATH is not enough: gcc needs libc's headers, and flex and bison need
+     * m4.
      */
     private static final String TRIAL = """
             printf '#include <stdio.h>\\nint main(void) { return 0; }\\n' >a.c; gcc -pipe a.c; ./a.out
@@ -26,7 +27,7 @@ public final class HostTools {
     private HostTools() {}
 
     /**
-     * Returns a sandbox that can also run the host's tools, after trying each of them in it.
+     * Returns a sandbox that can also run the host's tools, after running {@link #TRIAL} in it.
      *
      * @throws BadInput if a tool does not work
      */

@@ -71,6 +71,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * Compiles the files that a series changes before all other files, so that an error in them shows within seconds.
+     * Does nothing if the patched kernel is cached, or if the base is built already or will build quickly.
      *
      * @throws BadInput if these files fail to compile with the series, but compile without it
      * @throws Unsupported if the build fails because the host is short of resources
@@ -84,7 +85,7 @@ public final class KernelBuilder implements AutoCloseable {
      *
      * @throws CompileError if the build fails because of an error in the sources
      * @throws BadInput if the build fails because the tree, the config or an installed tool is unusable
-     * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
+     * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public Build build(Series series, Overlay version) {
         return translatingErrors(() -> buildsFor(series).build(version));

@@ -105,7 +105,7 @@ final class KernelCompiler {
         return others.isEmpty() || areUnused(others);
     }
 
-    /** Whether a C file is compiled into the kernel, and is not part of any program that the build itself runs. */
+    /** Whether a C file has an object, and is known not to be part of any program that the build itself runs. */
     private boolean isOrdinaryCFile(String path) {
         return SeriesVersions.isOnlyKernelCode(path) && hasObject(path);
     }

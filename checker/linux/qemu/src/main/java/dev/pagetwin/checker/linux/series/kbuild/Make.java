@@ -27,8 +27,8 @@ import java.util.stream.Collectors;
  *       {@code mm/}, and need not run {@code make Image}, which reads all Makefiles.
  * </ul>
  *
- * @param filesUnderTest the C files that {@link #checkSyntax} checks. They are always compiled exactly as kbuild asks,
- *     without the precompiled header
+ * @param filesUnderTest the C files that are compiled exactly as kbuild asks, without the precompiled header; usually
+ *     those that the series changes. They are also the files that {@link #checkSyntax} checks
  */
 record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
@@ -115,7 +115,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
 
     /**
      * Builds the Image by replaying sub-makes, and returns the number of files compiled. The caller must ensure that
-     * only the contents of the {@code edited} files have changed since the last Image was built.
+     * only the contents of the {@code edited} files have changed since the last Image was built. If a replay is not
+     * possible, this falls back to {@link #buildImage}.
      */
     int relink(Set<String> edited) throws IOException {
         List<String> command = commandLines().replayCommand(REPLAY_AND_LINK, edited);
@@ -127,8 +128,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     }
 
     /**
-     * Compiles the given files, as far as the config includes them, and skips all other files. If no other file is out
-     * of date, this also links the kernel.
+     * Compiles the given files, as far as the config includes them. Other files are skipped, unless {@code make
+     * prepare} or the final link needs them. If nothing had to be skipped, this also links the kernel.
      */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
         return runWholeMake(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
@@ -154,7 +155,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
-    /** Replays the sub-makes that compile the {@link #filesUnderTest}. If that fails, runs the whole make. */
+    /** Replays the sub-makes that compile the {@link #filesUnderTest}. After an error, runs the whole make. */
     private MakeOutput replayOrRunWholeMake(List<String> environment, String phase) throws IOException {
         List<String> command = commandLines().replayCommand(REPLAY_OWN_DIRECTORIES, filesUnderTest);
         MakeOutput replayed = runner().run(environment, command, phase);

@@ -10,7 +10,7 @@ import java.util.List;
  * @param output the errors, or the reason why there was no test
  */
 public record MiddlePatch(int number, Status status, int files, List<String> output) {
-    /** {@code UNTESTED} if the requested config cannot be had after this patch. */
+    /** {@code UNTESTED} if the test could not be made, for example because Kconfig drops a required option. */
     public enum Status {
         COMPILES,
         BROKEN,

@@ -13,13 +13,13 @@ import java.util.Set;
 
 /**
  * Checks that the kernel compiles after each patch of a series but the last, as {@code git bisect} needs. {@link
- * KernelBuilder#middlePatches} is the caller. It has already built the <em>base</em>, the tree without the series, and
- * the <em>patched</em> kernel, with the whole series. To be quick, this class builds no further kernel. For each patch:
+ * KernelBuilder#middlePatches} is the caller. The <em>base</em>, the tree without the series, and the <em>patched</em>
+ * kernel, with the whole series, are already built. To be quick, this class builds no further kernel. For each patch:
  *
  * <ol>
  *   <li>{@link FilesToCheck} chooses the files that the patch may have broken.
- *   <li>The patch passes at once if the build of the patched kernel has already compiled these files with the same
- *       contents.
+ *   <li>The patch passes at once if later patches change neither these files nor anything that they may depend on. The
+ *       build of the patched kernel has then covered them.
  *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
  * </ol>
  */
@@ -50,7 +50,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, Buil
 
     /**
      * Plans a check for each patch but the last. A check may be unnecessary, because the build of the patched kernel
-     * has compiled the same files with the same contents. That check is recorded as passed at once.
+     * has compiled the same files with the same inputs. That check is recorded as passed at once.
      */
     private List<PlannedCheck> planChecks(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = versions.series().patches();

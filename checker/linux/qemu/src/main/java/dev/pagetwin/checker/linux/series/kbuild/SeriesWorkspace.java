@@ -65,7 +65,8 @@ final class SeriesWorkspace {
      *
      * @param make runs make on that version
      * @param notes remarks about the config, to be shown to the user
-     * @param edited the files that were changed, added or deleted since make last ran on the active objects
+     * @param edited the files that were changed, added or deleted since make last ran on the active objects, and those
+     *     that have joined or left the files without the precompiled header
      * @param hasSameBuildRules whether .config is unchanged and no file was deleted since that run. Despite the name,
      *     this says nothing about Makefiles: look for those in {@code edited}
      */

@@ -71,7 +71,7 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("preprocessed");
     }
 
-    /** The file with the options that are requested from Kconfig. */
+    /** The file with the options that are requested from Kconfig. A full config goes to {@link #config} instead. */
     Path fragment() {
         return directory.resolve("fragment");
     }
@@ -169,7 +169,7 @@ record Workspace(BuildCache cache, Path directory) {
         new BuildRecovery(this).repair();
     }
 
-    /** Replaces the set {@code to} by a copy of {@code from}, if that exists. The copy appears atomically. */
+    /** Deletes the set {@code to}. If {@code from} exists, a copy of it then appears there atomically. */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         clear(to);
         if (Files.exists(from.directory())) {

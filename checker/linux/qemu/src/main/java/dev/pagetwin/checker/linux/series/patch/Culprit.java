@@ -1,4 +1,4 @@
 package dev.pagetwin.checker.linux.series.patch;
 
-/** The first failing patch; {@code index} counts from 0. */
+/** The patch that introduces a failure, or the best guess at it; {@code index} counts from 0. */
 public record Culprit(int index, String text) {}

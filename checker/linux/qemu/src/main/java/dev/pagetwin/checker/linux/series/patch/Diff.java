@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
  *
  * @param text the input for GNU patch; or, if the diff is binary, the whole original text for git
  * @param paths every path that a header names, without its first component
- * @param possiblyLostChanges the lines of the prose that might have been meant as a change
+ * @param possiblyLostChanges the lines of the prose that might have been meant as a change, and a remark for each file
+ *     that is in the diffstat but has no diff
  */
 record Diff(String text, boolean isBinary, Set<String> paths, List<String> possiblyLostChanges) {
     /** A hunk header, a {@code diff --git} line, a pair of file headers, or the hunk header of a context diff. */

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * such a set has cover letters, reviews, and often several revisions (v1, v2, ...) of the series.
  *
  * <ol>
- *   <li>The mails are grouped into threads by their message IDs. Subjects alone never link two mails, since the input
+ *   <li>The mails are grouped into threads by their message IDs. Subjects are not used for that, since the input
  *       may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
  *   <li>A {@link MailThread} finds the latest version of each patch in one thread.
  *   <li>The {@link Notes} record, for the user, the mails that are left out and the patches that are missing.
@@ -48,8 +48,8 @@ final class PatchSelection {
                     noteLeftOut(mail, notes);
                 }
             }
-            // If a thread has only one mail, such as patch 3/5, the user has picked that patch on purpose. The other
-            // patches of its series are then not reported as missing.
+            // A thread of only one mail, such as patch 3/5, may have been picked on purpose, or may lack message IDs.
+            // So the other patches of its series are not reported as missing.
             if (positions.size() > 1) {
                 thread.missingNumbers().forEach(number -> notes.add(Notes.Kind.MISSING, number));
             }
@@ -57,7 +57,7 @@ final class PatchSelection {
         return List.copyOf(patchByPosition.values());
     }
 
-    /** Tells the user that a mail is not applied. Replies without a diff are not listed one by one, but only once. */
+    /** Tells the user that a mail is not applied. All replies without a diff share one entry. */
     private static void noteLeftOut(PatchMail mail, Notes notes) {
         boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
         notes.add(

@@ -56,7 +56,7 @@ public final class SeriesReader {
      *     range. Null means the uncommitted changes. The series is then empty if the tree is clean or not a checkout.
      * @throws BadInput if the source has no patch, or if a patch is damaged or does not apply. The error lists the
      *     failed hunks of the first patch that does not apply.
-     * @throws SetupException if the tree or a temporary file cannot be accessed
+     * @throws SetupException if the tree or a temporary file cannot be accessed, or if git or GNU patch is missing
      */
     public static Series read(Path tree, @Nullable String source, InputStream stdin) {
         try {

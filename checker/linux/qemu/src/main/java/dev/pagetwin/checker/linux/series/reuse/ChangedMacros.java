@@ -11,7 +11,8 @@ import java.util.Set;
  *
  * <p>Most C files start with the same precompiled headers, the <i>common headers</i>. This class compares the macros
  * that the common headers define in the <i>base</i>, the kernel without the patch, and in the patched kernel. The rest
- * of a C file gives the same output as before, unless it uses a changed macro or reads a changed header.
+ * of a C file gives the same output as before, unless it uses a changed macro or reads a changed header, or the
+ * patch adds a macro or a header.
  */
 public final class ChangedMacros {
     /** The macros of the base's common headers: the parameters and body of each, by its name. */

@@ -140,7 +140,7 @@ final class DebugEntries {
             int value = readValue(attribute);
             switch (attribute.id) {
                 // In a definition, this attribute holds the offset of the entry for the earlier declaration. The
-                // definition inherits the file of that declaration.
+                // definition inherits the file of that declaration, unless it names a file itself.
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
                 case AT_DECL_LINE, AT_CALL_LINE ->

@@ -9,9 +9,9 @@ import java.util.List;
  * @param text the declaration's tokens, separated by spaces
  * @param layout where its source lines begin in the text, with numbers relative to the first line; only compared
  * @param headLength the length of the text up to its body, or of the whole text if it has none
- * @param nameIfRemovable the name of an inline function, a prototype or an extern variable, which has no effect unless
- *     other code names it; empty for any other declaration
- * @param mentionedNames all identifiers in it
+ * @param nameIfRemovable the name of a static inline function, a prototype or an extern variable that has no effect
+ *     unless other code names it; empty for any other declaration
+ * @param mentionedNames its identifiers and keywords, and the strings in its attributes
  * @param definedTags the tags that it defines with a body
  * @param declaredTags the tags that it names outside all brackets
  * @param isType whether it defines a type and no code or initial value; an object has no line numbers of a type

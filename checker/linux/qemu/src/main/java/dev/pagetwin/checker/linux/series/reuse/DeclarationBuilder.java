@@ -38,10 +38,10 @@ final class DeclarationBuilder {
     private final StringBuilder text = new StringBuilder();
     /** The length of the {@link #text} up to the top-level opening brace; 0 until that brace is read. */
     private int headLength;
-    /** Where the source lines begin in {@link #text}. Never parsed: it only tells other line breaks apart. */
+    /** Where the source lines begin in {@link #text}. It is only compared, and never parsed. */
     private final StringBuilder layout = new StringBuilder();
 
-    /** All identifiers so far. */
+    /** The identifiers and keywords so far, and the strings in attributes. */
     private final Set<String> mentions = new HashSet<>();
     /** The names of the structs, unions and enums that the declaration defines. C calls such a name a tag. */
     private final List<String> definedTags = new ArrayList<>();
@@ -124,7 +124,7 @@ final class DeclarationBuilder {
     /** Adds a string or character literal, with its quotes. */
     void addLiteral(String literal) {
         if (nesting.isDirectlyInAsm()) {
-            // The literal is the text of an asm statement.
+            // The literal is the text of an asm statement, or a constraint or clobber.
             usesCounter |= InlineAssembly.usesCounterAsValue(literal);
             // BUG and WARN write their line number into this text. Make it relative to the declaration's first line, so
             // that a function which has only moved keeps the same text.

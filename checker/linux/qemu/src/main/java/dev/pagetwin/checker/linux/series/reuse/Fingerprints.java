@@ -64,7 +64,7 @@ public final class Fingerprints {
 
     /** Records a declaration's fingerprint, and what it adds to the scope. */
     private void declare(Declaration declaration) {
-        // Only for an inline function, a prototype or an extern variable is it known which name it declares.
+        // The declared name is known only for a removable declaration, such as a prototype.
         boolean hasKnownName = !declaration.isAlwaysLive();
         long fingerprint = declaration.text().hashCode();
         for (String name : declaration.mentionedNames()) {

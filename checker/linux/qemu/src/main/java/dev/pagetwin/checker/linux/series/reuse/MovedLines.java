@@ -71,7 +71,8 @@ public final class MovedLines {
     /**
      * Returns a copy of an ELF object with the new lines in its line table, its debug entries and its bug table.
      *
-     * @throws MustCompile if the object has an unknown format, or no room for a larger number
+     * @throws MustCompile if the object has an unknown format or no room for a new number, or if
+     *     {@link #newLineNumber} throws it
      */
     public byte[] applyTo(byte[] contents) throws MustCompile {
         if (shifts.values().stream().allMatch(shift -> shift == 0)) {

@@ -19,13 +19,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It works
- * for any test program, unlike the short reproducers of the package {@code repro}.
+ * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It can make
+ * any call, unlike the short reproducers of the package {@code repro}. But it misses some failures: see
+ * {@link BlindSpots}.
  *
  * <p>Normally pagetwin runs on the host, and sends system calls to the <i>executor</i>, a C program in the guest. The
- * reproducer is the executor's source, plus generated tables that take the host's place. The tables list the calls, the
- * values to check, and the <i>leak counters</i>: kernel counters that must not keep growing when the calls are
- * repeated.
+ * reproducer consists of the executor's headers, generated tables, and reproducer.c, which takes the host's place. The
+ * tables list the calls, the values to check, and the <i>leak counters</i>: kernel counters that must not keep growing
+ * when the calls are repeated.
  *
  * <p>The failure comes either from a real kernel, or from the <i>model</i>, pagetwin's Java implementation of Linux's
  * memory management.
@@ -125,8 +126,8 @@ public final class CReproducer {
 
     /**
      * Assembles the file from these parts, in order: the comment, the protocol header (the constants that the host and
-     * the executor share), reproducer.h, the tables, the executor's other headers, and reproducer.c with
-     * {@code main()}.
+     * the executor share), reproducer.h, the tables, the executor's other headers, and reproducer.c with the entry
+     * point {@code start()}.
      */
     private static String source(ReproducerTables tables, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + ReproducerComment.of(tables, notes));

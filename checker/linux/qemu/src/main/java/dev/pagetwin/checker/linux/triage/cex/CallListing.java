@@ -67,8 +67,8 @@ final class CallListing {
      * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
      *
      * @param number the number of the first call
-     * @param preemptedAfter the source location at which the first call was preempted; empty if it is not known
-     * @param goesOnTo the source location at which that call goes on afterwards; empty if it is not known
+     * @param preemptedAfter the first call's last known source location before the preemption, or empty
+     * @param goesOnTo that call's first known source location after the preemption, or empty
      */
     private List<String> raceLines(Step step, int number, String preemptedAfter, String goesOnTo) {
         String divider = "-".repeat(COLUMN_WIDTH) + "-+-" + "-".repeat(COLUMN_WIDTH);

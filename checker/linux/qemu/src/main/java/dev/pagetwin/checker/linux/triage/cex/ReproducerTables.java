@@ -125,7 +125,7 @@ record ReproducerTables(
 
     private boolean mustSucceed(Call call) {
         boolean isMeantToFail = call.has(Arg.ERROR) || call.type().testsRefusal();
-        // With the setting unchecked=yes, the specification does not define the result of any call.
+        // With the setting unchecked=yes, any call may return an error.
         boolean isAllowedToFail = call.type().mayReturnError() || program.uses(Arg.UNCHECKED);
         return !isMeantToFail && !isAllowedToFail;
     }

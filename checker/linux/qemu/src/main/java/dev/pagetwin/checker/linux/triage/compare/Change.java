@@ -99,7 +99,7 @@ public record Change(
 
     /**
      * Replays a {@link #counterexample} on a kernel, and returns the value of its observable. Returns null if the
-     * program fails there.
+     * program fails there, or lacks the recorded call.
      */
     public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();

@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Pick an observable. Prefer a call's result, then data, and then the observable that differs most often.
  *   <li>Collect the transitions in which that observable differs. Run them again, one by one, until a run confirms that
  *       the difference is not <i>noise</i>, a chance effect of timing or page frames.
- *   <li>Create a {@link Change} from these transitions, and remove them. Repeat until no difference is left.
+ *   <li>Create a {@link Change} from these transitions, and remove what it covers. Repeat until no difference is
+ *       left.
  * </ol>
  */
 final class ChangeGrouping {

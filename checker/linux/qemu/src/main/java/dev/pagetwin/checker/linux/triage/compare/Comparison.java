@@ -64,7 +64,7 @@ public record Comparison(List<Change> changes, int noisyTransitions, List<JobRes
 
     /**
      * Makes the full comparisons that the search has left out. To save time, it compares only the first transition for
-     * each type of call and each path through the patch.
+     * each type of call and each path through the patch, and at most {@link #LATE_COMPARISONS} in all.
      */
     private static void comparePending(Corpus corpus, Comparer comparer) {
         Set<CallOnPath> compared = new HashSet<>();

@@ -48,7 +48,7 @@ final class DisturbedRuns {
     }
 
     /**
-     * Returns calls that keep khugepaged from running during a program with THPs.
+     * Returns calls that keep khugepaged from running during a program with PMD-sized THPs.
      *
      * <p>A process's first THP wakes khugepaged ({@code __khugepaged_enter}), whose scan then races with the following
      * calls. The returned calls trigger that scan early, by mapping, touching and unmapping a THP. The scan is over by

@@ -67,7 +67,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     /** Runs the programs in a VM that listens for gdb, and calls {@code ready} when it has stopped. */
     private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
         AtomicBoolean stopped = new AtomicBoolean();
-        // The QEMU plugin stops the guest when the call enters ENTRY, and then runs this callback.
+        // The QEMU plugin stops the guest when the call enters ENTRY. The host then runs this callback.
         Hooks hooks = new Hooks(recorder.hookPoints(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
             stopped.set(true);
             ready.run();

@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs test programs to see what the kernel does in them: which functions it enters, what it logs, and where a race is
- * preempted. It does not check for failures. It works through {@link Hooks}: our QEMU plugin acts at the entries of
- * chosen kernel functions, which the guest cannot notice.
+ * preempted. It does not check for failures. The functions come from the run's coverage. The log and the preemption
+ * come from {@link Hooks}: our QEMU plugin acts at the entries of chosen kernel functions, unnoticed by the guest.
  *
  * <p>The methods take a list of programs, and run them in order on a freshly booted kernel. Only the last program is
  * recorded. These methods and the constructor may throw {@link GuestException} and {@link Runner.Crash}.

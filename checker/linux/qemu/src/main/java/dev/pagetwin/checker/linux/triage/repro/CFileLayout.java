@@ -87,7 +87,8 @@ final class CFileLayout {
             return line;
         }
         int end = lastCommaThatFits + 1;
-        // The continuation line starts with the same tabs as this line, and then five spaces.
+        // The continuation line starts with the same tabs as this line, and then six spaces: these five, and the
+        // one after the comma.
         String indent = line.replaceFirst("[^\t].*", "     ");
         return line.substring(0, end) + "\n" + wrapStatement(indent + line.substring(end));
     }

@@ -77,7 +77,7 @@ final class MainFunction {
             } else if (call.has(Arg.FAIL_NTH)) {
                 callStatements.addWithInjectedFailure(call);
             } else {
-                // If a call succeeded in the recorded run but fails in the reproducer, the reproducer reports SKIP.
+                // If a system call succeeded in the recorded run but fails in the reproducer, the result is SKIP.
                 callStatements.add(call, /* mustSucceed= */ i < seen.size() && hasSucceeded(seen.get(i)));
             }
         }

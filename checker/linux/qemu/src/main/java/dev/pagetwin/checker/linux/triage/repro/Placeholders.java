@@ -69,7 +69,7 @@ final class Placeholders {
         values.put("pointer", rangeStart);
         values.put("range", rangeStart + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
-        // Only the template of mremap uses this. An mremap whose destination is its source only resizes the range.
+        // Only the template of mremap uses this. It passes no destination if that equals the source.
         boolean movesRange = call.get(Arg.TO) != call.va();
         putFlag("moves", movesRange);
     }

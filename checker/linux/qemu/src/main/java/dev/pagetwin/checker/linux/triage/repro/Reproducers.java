@@ -69,7 +69,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
             // The guests may be broken now, but are still needed for the next failure's reproducer. After close(), a
-            // runner boots a new guest when it is next used.
+            // runner gets a guest in its initial state when it is next used.
             patched.close();
             base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);

@@ -77,7 +77,7 @@ record ShortReproducer(String source, List<String> arguments) {
 
     /**
      * The statements of a parent process, which forks children to make the calls. A parent is needed to look for a
-     * crash or a leak afterwards, or to make another allocation fail in each child. Otherwise the list is empty.
+     * crash or a leak afterwards, or to make a different allocation fail in each child. Otherwise the list is empty.
      */
     private static List<String> parentStatements(KernelCex cex) throws NoShortReproducer {
         List<String> statements = new ArrayList<>(ParentCheck.statements(cex));

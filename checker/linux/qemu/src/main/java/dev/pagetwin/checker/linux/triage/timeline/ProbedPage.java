@@ -34,7 +34,7 @@ record ProbedPage(
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
     private static final int SWAP_TYPE_BITS = 5;
 
-    /** The swap types below this are real devices. Higher types are markers, and migration and hwpoison entries. */
+    /** Swap types below this count as devices. Markers, migration entries and hwpoison entries have higher types. */
     private static final int FIRST_NON_DEVICE_TYPE = 16;
 
     /**

@@ -20,7 +20,7 @@ import java.util.Set;
  * one call, or several calls that race.
  *
  * <p>Each pause costs a new run of the program. So a long program is paused only after its last steps. If the program
- * maps many pages, only some are read: the page with the wrong value, and the pages at the ends of each call's range.
+ * maps many pages, only some are read: the page with the wrong value, and pages around the ends of the calls' ranges.
  *
  * @param finding the failure, with its program
  * @param pauses the steps after which the pages are read

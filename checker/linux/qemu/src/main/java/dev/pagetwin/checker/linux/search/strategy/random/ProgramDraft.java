@@ -34,10 +34,10 @@ final class ProgramDraft {
     /** The specification's state after the calls so far. */
     private Memory memory;
 
-    /** The pages of the last call. The next call tends to use the same pages. */
+    /** The pages of the last call that has an address. The next call tends to use the same pages. */
     private Range lastRange = new Range(/* mm= */ 0, /* va= */ 0, /* len= */ 1);
 
-    /** The virtual pages that the calls have used. The program reads them back at its end. */
+    /** The {@link #accessiblePart} of each range that was {@link #lastRange}. The program's ending reads it back. */
     private final BitSet touched = new BitSet();
 
     /** Whether a call since the last mmap, such as a fork, may have made pages shared. */
@@ -61,7 +61,10 @@ final class ProgramDraft {
         }
     }
 
-    /** Appends a call if it is defined and supported, and leaves a process alive. Returns whether it did. */
+    /**
+     * Appends a call if it is defined and supported, and leaves a process alive. A checked load has one more condition.
+     * Returns whether the call was appended.
+     */
     boolean tryAdd(Call call) {
         if (!isSupported(call)) {
             return false;

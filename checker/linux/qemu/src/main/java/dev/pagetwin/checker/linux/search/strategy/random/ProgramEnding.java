@@ -21,7 +21,7 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
      *
      * <ol>
      *   <li>Sometimes the pages of the last call are swapped out.
-     *   <li>Each process reads back the pages that the program has used.
+     *   <li>Unless the program is unchecked, each process reads back the pages that the program has used.
      *   <li>If the program has used mlock or hugetlb, each process checks the kernel's count of such pages.
      * </ol>
      */

@@ -84,7 +84,7 @@ record ProgramShape(
         int wholeFoliosInEight = 0;
         boolean usesLargeFolios = setup.has(Arg.ORDER);
         if (usesLargeFolios) {
-            // Either 7 is twice as likely as 5, or all three values are equally likely.
+            // With a large range, calls cover a whole folio more often.
             wholeFoliosInEight = hasLargeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
         return new ProgramShape(

@@ -28,8 +28,8 @@ import java.util.Set;
  */
 record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
     /**
-     * In one test, the n-th allocation of the hibernation fails, and this is n. It is chosen so that the failure hits a
-     * buffer for saved tags.
+     * In one test, the hibernation fails to allocate its n-th buffer for saved tags, and this is n. Other allocations
+     * are not counted.
      */
     private static final int FAILING_TAG_BUFFER = 8;
 

@@ -33,7 +33,7 @@ public record Addr2Line(Build build, Toolchain tools) {
     /** One position in the chain of an address: a line, and the function that contains it. */
     public record InlinePosition(String function, SourceLine line) {}
 
-    /** Looks up addresses with addr2line, and returns the chain of positions of each, innermost first. */
+    /** Returns the chain of positions of each address, innermost first. An address without any line is left out. */
     public Map<Long, List<InlinePosition>> inlineChains(Collection<Long> addresses) {
         List<String> hexAddresses =
                 addresses.stream().distinct().map(Long::toHexString).toList();

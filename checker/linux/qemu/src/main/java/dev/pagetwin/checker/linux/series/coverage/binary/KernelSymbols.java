@@ -12,8 +12,8 @@ import java.util.TreeSet;
 /** The functions of a built kernel, with their addresses as nm lists them. nm runs on the first query. */
 public final class KernelSymbols {
     /**
-     * The addresses of a function. The {@code size} is the distance in bytes to the next symbol. The kernel prints the
-     * same size in a stack trace, such as the 0x80 in {@code try_to_unmap+0x1c/0x80}.
+     * The addresses of a function. The {@code size} is the distance in bytes to the next code symbol. The kernel prints
+     * the same size in a stack trace, such as the 0x80 in {@code try_to_unmap+0x1c/0x80}.
      */
     public record FunctionRange(long address, long size) {
         public long end() {

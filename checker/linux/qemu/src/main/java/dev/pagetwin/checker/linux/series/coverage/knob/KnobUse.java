@@ -15,8 +15,9 @@ public record KnobUse(List<Knob> newKnobs, List<String> setByRun) {
     }
 
     /**
-     * Whether a setting, old or new, counts as used. Code that only an unused setting can reach is exempt from
-     * coverage. A new, writable knob always counts as used: the user could set it, so its code must be tested.
+     * Whether a setting, old or new, counts as used. Code that only an unused file can reach is exempt from coverage,
+     * unless the guest may open that file anyway. A new, writable knob always counts as used: the user could set it, so
+     * its code must be tested.
      */
     public boolean countsAsUsed(KnobDeclaration declaration) {
         List<String> writableKnobs =

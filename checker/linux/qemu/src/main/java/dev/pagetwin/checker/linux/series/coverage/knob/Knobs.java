@@ -52,7 +52,7 @@ public final class Knobs {
         this.stateFinder = stateFinder;
     }
 
-    /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is compiled into the kernel. */
+    /** Finds the new knobs whose declarations are compiled into the kernel, as {@code isCompiled} tells by line. */
     public static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))

@@ -24,7 +24,7 @@ public record ExecutedSource(LineTable table, BitSet executed) {
     }
 
     /**
-     * Whether a unit ran. A condition that begins with an inlined call may have no instruction of its own, and is
+     * Whether a unit may have run. A unit without instructions, such as a condition that is only an inlined call, is
      * assumed to have run if its function was entered.
      */
     public boolean mayHaveRun(SourceFunction function, Unit unit) {

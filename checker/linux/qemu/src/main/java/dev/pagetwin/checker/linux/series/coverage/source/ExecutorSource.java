@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /**
  * Tells which system calls and files the guest uses. The executor is the C program that runs the tests in the guest;
- * its source is searched with regular expressions. {@code Reachability} needs the answers, and a false "yes" only keeps
+ * its source is searched with regular expressions. {@code CallerSearch} needs the answers, and a false "yes" only keeps
  * code from being exempt.
  */
 public final class ExecutorSource {

@@ -14,7 +14,8 @@ import java.util.Set;
  *
  * <ul>
  *   <li>a hunk that changes only comments, layout or the name of a static function;
- *   <li>a hunk that only changes braces, labels or declarations of variables, for another hunk in the same function.
+ *   <li>a hunk that changes only braces, labels, declarations and the like, if another hunk changes real code in the
+ *       same function.
  * </ul>
  *
  * @param before the file without the patch series
@@ -87,7 +88,7 @@ public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile
         return false;
     }
 
-    /** Whether all the lines that a hunk deletes and adds are structural: braces, labels or declarations. */
+    /** Whether all the lines that a hunk deletes and adds are structural, such as braces, labels or declarations. */
     private boolean isStructural(Series.Hunk hunk) {
         return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
                 && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());

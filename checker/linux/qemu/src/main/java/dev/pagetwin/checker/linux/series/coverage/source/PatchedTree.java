@@ -21,8 +21,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The sources, config and call graph of a kernel with a patch series applied, for the coverage report.
  *
- * <p>pagetwin never patches the user's tree on disk. So a file that the series changes is taken from the {@link
- * Series}, and any other file is read from that tree. Files are read and parsed on demand, and cached by path.
+ * <p>pagetwin never patches the user's tree on disk. So a file that the series changes, or that otherwise differs from
+ * the disk, is taken from the {@link Series}. Any other file is read from that tree. Files are read and parsed on
+ * demand, and cached by path.
  */
 public final class PatchedTree {
     private final Path root;
@@ -102,7 +103,7 @@ public final class PatchedTree {
         return SourceFile.isSource(path) ? patchedFile(path).functionAt(line) : Optional.empty();
     }
 
-    /** Returns the first {@code limit} compiled C and assembly files whose text contains a name. */
+    /** Returns the first {@code limit} compiled C, header and assembly files whose text contains a name. */
     public List<SourceFile> filesMentioning(String name, int limit) {
         return compiledPaths.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))

@@ -25,7 +25,7 @@ public record ObjectSet(Path directory) {
     public enum State {
         /** The digest and modification time that each source file had when make last ran on this set. */
         MANIFEST,
-        /** The cache key of the kernel that make last built. Empty if it did not finish, or a source has changed. */
+        /** The cache key of the kernel that make last built. Emptied when new work on the set begins. */
         BUILT,
         /** An empty file that exists while make runs. If a later run finds it, make was interrupted. */
         WRITING,
@@ -39,9 +39,9 @@ public record ObjectSet(Path directory) {
         CHANGED,
         /** In the header set: a digest of the unpatched kernel and the changed headers for which the set was made. */
         HEADERS,
-        /** In the header set: the objects that include a changed header but are not affected, one on each line. */
+        /** In the header set and its copies: the objects that were reused despite a changed header, one per line. */
         REUSED,
-        /** In the header set: a line {@code OBJECT: REASON} for each compared object that cannot be reused. */
+        /** In the header set and its copies: {@code OBJECT: REASON} for each compared object that was not reused. */
         REASONS
     }
 
@@ -83,7 +83,7 @@ public record ObjectSet(Path directory) {
     }
 
     /**
-     * Whether the last make has completed a kernel, and no source has changed since.
+     * Whether these objects are a complete build of some kernel. The user's tree may have changed since.
      *
      * @throws IOException if a file cannot be accessed
      */

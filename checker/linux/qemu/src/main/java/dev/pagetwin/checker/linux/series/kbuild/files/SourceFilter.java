@@ -47,7 +47,7 @@ public final class SourceFilter {
     }
 
     /**
-     * Returns whether a file was made by a build, an editor or a run of pagetwin.
+     * Returns whether a file was made by a build, an editor or a run of pagetwin. All hidden files count as such.
      *
      * @param exists tells which other paths the tree has
      */

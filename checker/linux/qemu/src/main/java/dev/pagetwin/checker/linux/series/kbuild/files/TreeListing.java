@@ -85,7 +85,7 @@ public final class TreeListing {
         return result.out();
     }
 
-    /** Returns a digest of all paths and stamps, which stays the same as long as no file is touched. */
+    /** Returns a digest of all paths and stamps. It differs in each listing that has a very recently changed file. */
     public String digest() {
         return digest;
     }

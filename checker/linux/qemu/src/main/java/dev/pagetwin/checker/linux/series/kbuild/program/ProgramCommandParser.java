@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * command has optional environment variables, a file, optionally more C files, and then the arguments. The first bytes
  * and the path of the file tell whether it is a binary, a kernel selftest or a C file.
  *
- * <p>Instead of a program, the user may name a <i>litmus test</i>, a text file in pagetwin's own test language. This
- * parser takes any file that it does not recognise for a litmus test, and leaves it to the caller.
+ * <p>Instead of a program, the user may name a <i>litmus test</i>, a text file in pagetwin's own test language. If this
+ * parser does not recognise a file, it assumes a litmus test, and leaves it to the caller.
  */
 final class ProgramCommandParser {
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
@@ -53,7 +53,7 @@ final class ProgramCommandParser {
     private ProgramCommandParser() {}
 
     /**
-     * Parses a command. Returns empty if its file is not a program, and so may be a litmus test.
+     * Parses a command. Returns empty if its file is of no known kind, and so may be a litmus test.
      *
      * @param treeUnderTest the user's kernel tree, or null if there is none
      */
@@ -123,7 +123,7 @@ final class ProgramCommandParser {
             // The caller will try to read the file as a litmus test.
             return Optional.empty();
         }
-        // pagetwin can write a failure out as a C program, a reproducer. If that program must run as init, it says so
+        // pagetwin can write a failure out as a C program, a reproducer. That program runs only as init, and says so
         // in its first comment.
         if (firstBytes.contains(UserProgram.ONLY_AS_INIT)) {
             throw new BadInput(

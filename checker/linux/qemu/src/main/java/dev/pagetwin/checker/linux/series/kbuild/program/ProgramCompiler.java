@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * tree, the program is compiled against that tree's UAPI headers.
  *
  * @param setup provides the cross-compiler and the libc
- * @param copier reads the kernel tree with the patch series applied
+ * @param copier reads the kernel tree, with or without the patch series
  */
 record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     /** The paths that {@code make headers} needs. The installed headers are cached until one of these files changes. */
@@ -51,8 +51,8 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     private static final int MAX_ERROR_LINES = 20;
 
     /**
-     * The name of a resource, a C file that is linked with the user's C files. If the program dies of a fault such as
-     * SIGSEGV, this code shows the program's output and the fault.
+     * The name of a resource, a C file that is linked with the user's C files. It prints a fault that raises SIGSEGV or
+     * SIGBUS, and makes stdout line-buffered, so that a crash loses no complete line.
      */
     private static final String RUNTIME = "user-runtime.c";
 

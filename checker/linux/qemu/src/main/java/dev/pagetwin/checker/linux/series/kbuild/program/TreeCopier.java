@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The tree on disk is not patched, so
- * the patch series is applied to each file as it is read.
+ * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The files of {@code version} take
+ * the place of those on disk.
  *
  * @param treeUnderTest the kernel tree under test, or null if there is none
- * @param version the files that the series changes in the tree under test, with their new contents
+ * @param version the files in which the kernel, with or without the patch series, differs from the tree under test
  */
 record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
     /**
@@ -52,7 +52,7 @@ record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
             Path start = tree.resolve(root);
             List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.filesBelow(start);
             onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
-            // The series may add files that are not on disk.
+            // The version may have files that are not on disk.
             for (String path : changesTo(tree).files().keySet()) {
                 if (Path.of(path).startsWith(root)) {
                     found.add(path);
@@ -65,13 +65,13 @@ record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
         return sources;
     }
 
-    /** Returns a file of a tree, with the series applied if it is the tree under test. */
+    /** Returns a file of a tree. For the tree under test, {@code version} overrides the disk. */
     Overlay.Entry read(Path tree, String path) throws IOException {
         return VersionFiles.read(tree.toAbsolutePath().normalize(), changesTo(tree), path);
     }
 
     /**
-     * Returns the series' changes if {@code tree} is the tree under test. A selftest may come from another tree, which
+     * Returns {@code version} if {@code tree} is the tree under test. A selftest may come from another tree, which
      * gets no changes.
      */
     private Overlay changesTo(Path tree) throws IOException {
