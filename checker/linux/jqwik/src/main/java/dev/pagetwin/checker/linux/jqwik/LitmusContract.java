@@ -61,7 +61,7 @@ public abstract class LitmusContract implements RunsLitmusTests {
      *     example because no run of a case meets its {@code assume} lines
      * @throws TestAbortedException if all tests are skipped, or a limit of pagetwin leaves a test inconclusive
      * @throws IOException if the directory cannot be read
-     * @throws BadInput if a test cannot be read or has a mistake, or if the class is no usable design
+     * @throws BadInput if a test cannot be read or has a mistake, or if the class is not a usable design
      */
     @Example
     public void litmusTestsPass() throws IOException {

@@ -172,8 +172,8 @@ public final class Protocol {
     static final int IMAGE_MEGABYTES = 512;
 
     /**
-     * The byte that fills RAM before the boot, 8 MB of recently freed pages after it, and the unwritten swap slots on a
-     * loop device. A call that reads the value has seen memory that nobody has initialised.
+     * The byte that marks uninitialised memory. It fills RAM before the boot, and 8 MB of recently freed pages after
+     * the boot. It also fills the unwritten swap slots on a loop device.
      */
     public static final int STALE_DATA = 99;
 

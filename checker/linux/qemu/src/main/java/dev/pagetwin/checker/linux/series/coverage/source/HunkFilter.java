@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells which hunks of a changed C or assembly file need to be tested. Those of a deleted file do not, nor does:
+ * Tells which hunks of a changed C or assembly file need to be tested. These do not:
  *
  * <ul>
+ *   <li>a hunk of a deleted file;
  *   <li>a hunk that changes only comments, layout or the name of a static function;
  *   <li>a hunk that changes only braces, labels, declarations and the like, if another hunk changes real code in the
  *       same function.

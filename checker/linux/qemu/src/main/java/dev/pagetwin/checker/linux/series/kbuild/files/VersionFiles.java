@@ -21,7 +21,7 @@ public final class VersionFiles {
      * Returns a file of the overlay, or else of the tree as it is now. A missing file has the kind {@code DELETED}.
      *
      * @throws IOException if the file cannot be read
-     * @throws BadInput for a symbolic link to an existing file outside the tree
+     * @throws BadInput for a symbolic link that leaves the tree
      */
     public static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {
         Overlay.Entry entry = overlay.files().get(path);
