@@ -36,7 +36,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Frames {
     private static final FolioLock[] LOCKS = FolioLock.values();
 
-    /** The packed {@code struct page} of each frame, with accessors for its fields. */
+    /**
+     * The packed {@code struct page} of each frame, with accessors for its fields. {@link FrameWords} stores all the
+     * words, whereas {@link FrameWord} has only constants and static helpers for a single word.
+     */
     private final FrameWords structPages;
 
     /** The array inside {@link #structPages}, indexed by PFN, for changes to several fields at once. */
@@ -455,7 +458,10 @@ public final class Frames {
 
     // ---- dynamic tag storage
 
-    /** {@code page_tag_storage_reserved}: whether storage is reserved for the page's tags. */
+    /**
+     * {@code page_tag_storage_reserved}: whether the frame that stores this page's tags has been reserved for them, so
+     * that it is not lent out for data. This is unrelated to Linux's {@code PG_reserved}.
+     */
     public boolean reserved(@PfnNo int pfn) {
         return tagStorage.isReserved(pfn);
     }
@@ -464,7 +470,7 @@ public final class Frames {
         tagStorage.setReserved(pfn, value);
     }
 
-    /** Dedicates all tag storage to tags, so that no page needs a reservation. */
+    /** Notes that all tag storage was set aside for tags at boot, so that writing tags needs no reservation. */
     public void carveOut() {
         tagStorage.carveOut();
     }

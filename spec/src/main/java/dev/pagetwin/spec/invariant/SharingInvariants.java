@@ -21,14 +21,15 @@ import java.util.function.Predicate;
  * Checks the two decisions that depend on whether a folio is shared:
  *
  * <ul>
- *   <li>A write fault must reuse an exclusive page. It may reuse any other page only if that has no other user, and
- *       must do so if the page is small.
+ *   <li>A write fault must reuse a page that is marked exclusive. An unmarked page must be copied if it has another
+ *       user. If it has none, a small page must be reused, and a page of a large folio may be reused or copied.
  *   <li>{@code MADV_FREE} must make an unlocked folio lazyfree (discardable), unless someone else could lose data.
  * </ul>
  *
  * <p>{@code m} is the state before the step. {@code checks.expect(condition, location...)} records one check.
  */
 final class SharingInvariants {
+    // NEEDS_STEPS: neither rule is checked on real kernels, which show only whole calls and not single steps.
     static final List<Invariant> ALL = List.of(
             // If a shared page were reused, other processes would see the store. If an unshared page were copied, a
             // device that has pinned it would go on using the old page.
@@ -79,8 +80,8 @@ final class SharingInvariants {
     }
 
     /**
-     * An exclusive page must never be copied. Any other small page may be copied only if it has another user. A page
-     * of a large folio needs no other user, because Linux releases differ in when they reuse such a page.
+     * An exclusive page must never be copied. Otherwise, a small page may be copied only if it has another user. A page
+     * of a large folio may be copied even without one, because Linux releases differ in when they reuse such a page.
      */
     private static void checkCopy(TakenStep step, MmId mm, Va va, Checks checks) {
         Machine m = step.before();
@@ -98,17 +99,21 @@ final class SharingInvariants {
         }
     }
 
-    /** The model has one {@code MADV_FREE} operation for small folios, and one for large. Each ignores the others. */
+    /**
+     * Checks that the folio becomes lazyfree exactly when it should. The model has one {@code MADV_FREE} operation for
+     * small folios and one for large. Neither may make a folio of the other size lazyfree.
+     */
     private static void checkLazyFreeFlag(TakenStep step, MmId mm, Va va, boolean isForLargeFolios, Checks checks) {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
         if (page == null || m.folio(page).locked() || m.folio(page).lazyFree()) {
             return;
         }
-        boolean hasRightSize = m.folio(page).large() == isForLargeFolios;
-        boolean mustBecomeLazyFree =
-                hasRightSize && (!isContentNeededByOthers(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
+        boolean opHandlesThisSize = m.folio(page).large() == isForLargeFolios;
+        boolean mustBecomeLazyFree = opHandlesThisSize
+                && (!isContentNeededByOthers(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
         Machine after = step.after();
+        // The page must stay allocated in either case.
         checks.expect(!after.free(page) && after.folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
     }
 
@@ -122,9 +127,10 @@ final class SharingInvariants {
         Predicate<Pte> isCleanPteOfFolio = pte -> pte instanceof Pte.Present entry
                 && !entry.dirty()
                 && m.head(entry.page()).equals(m.head(page));
-        boolean othersAreDirty = m.mms().keys().stream()
+        // No other process maps any page of the folio with a clean PTE.
+        boolean othersPtesAreDirty = m.mms().keys().stream()
                 .noneMatch(other -> !other.equals(mm) && m.mm(other).ptes().any(isCleanPteOfFolio));
-        return othersAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
+        return othersPtesAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
     }
 
     /** Whether anyone else needs the folio's content, or merely holds its lock or a reference. */

@@ -36,7 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * for the checker to find. {@code env()} gives access to the kernel's pages and slots.
  *
  * <p>{@code @Guarantee.By} promises something about a method, such as "saving does nothing for an untagged page". The
- * kernel's loops over many pages use the promise to skip calls, unless an override omits the annotation.
+ * kernel's loops over many pages rely on the promise to skip calls. If a subclass overrides the method and does not
+ * repeat the annotation, the promise is revoked, and the loops make those calls.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
     /** A slot's key in the store has the swap device in bits 58 to 63, and the offset on that device below. */
@@ -50,7 +51,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     private final IntFunction<? extends SavedTagStore> storeFactory;
     private @MonotonicNonNull SavedTagStore tagStore;
 
-    /** Scratch buffer for restore, which must not allocate. */
+    /** Receives tags read from the store. Allocated once, because {@link #swapRestore} must not allocate memory. */
     private byte[] restoreBuffer = new byte[0];
 
     /** Scratch buffer for the tags that are being saved. */
@@ -86,7 +87,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     // ---- keys
 
-    /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
+    /**
+     * The slot's {@code swp_entry_t}, which is unique across swap devices. The guarantee lets loops skip the slots that
+     * {@link #untaggedSlots} counts. That count depends on this method, to give consecutive slots consecutive keys.
+     */
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     protected long key(@SlotNo int slot) {
         long device = env().geometry().swapDeviceOf(slot);
@@ -117,6 +121,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
+        // saveBuffer gets its size when the store is created, which may not have happened yet.
         if (tagStore == null) {
             createStoreAndBuffers();
         }
@@ -161,7 +166,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * newer.
      */
     protected void restoreTags(@SlotNo int slot, @PfnNo int pfn, byte[] tags) {
-        // PG_mte_lock stays set on a tagged page, so this succeeds only for a page that has no tags yet.
+        // The lock is the page flag PG_mte_lock. Whoever first gives a page tags sets that flag and leaves it set, so
+        // there is no unlock here, and the trylock fails for a page that already has tags.
         if (env().tryTagLock(pfn)) {
             env().writeTags(pfn, tags);
             env().setTagged(pfn);
@@ -169,16 +175,16 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     /**
-     * Prefetches the slot's saved tags into memory. A store may keep tags in a file, but {@link #swapRestore} must not
-     * do I/O.
+     * Reads the slot's saved tags into memory ahead of {@link #swapRestore}, which must not do I/O. Only a subclass
+     * whose store moves tags out to a file needs this, such as {@link MteSpilled}.
      */
     protected void prefetchTags(@SlotNo int slot) {
         tagStore().prefetch(key(slot));
     }
 
     /**
-     * Releases the prefetched tags of every slot that no longer has {@code SWAP_HAS_CACHE}. Returns the number of slots
-     * whose tags stay prefetched.
+     * Ends the effect of {@link #prefetchTags} for every slot that no longer has {@code SWAP_HAS_CACHE}, so that the
+     * store need not keep its tags in memory. Returns the number of slots whose tags stay prefetched.
      */
     protected final int endPrefetches() {
         return tagStore().endPrefetches(/* needed= */ key -> env().slotHasCache(slotOf(key)));
@@ -192,10 +198,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         freeTags(slot);
     }
 
+    /** Frees all saved tags of a swap device, at swapoff. Linux calls the device's number its {@code type}. */
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        // Derive the device from a key, as countByDevice does, since a subclass may override key().
+        // countByDevice is indexed by the device bits of a key. They equal type, unless a subclass overrides key().
         int device = deviceOf(key(Ids.slot(first)));
         // Stop as soon as the device has no saved tags left.
         for (int i = 0; i < env().geometry().slotsPerDevice() && countByDevice[device] > 0; i++) {
@@ -234,6 +241,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return tagStore().getEvenFromFile(key(slot), restoreBuffer) ? restoreBuffer : null;
     }
 
+    /** Tells the checker which tags a swap-in of the slot would restore. Returns false if none are saved. */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         byte[] tags = savedTags(slot);
@@ -267,6 +275,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     // ---- snapshots, with which the checker returns to an earlier state
+    // In canSave() and save(), "save" means to take a snapshot, not to save a page's tags for swap.
 
     @Override
     public boolean canSave() {
@@ -305,6 +314,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         }
         for (int at = 0; at < snapshot.length; at += longsPerEntry) {
             @SlotNo int slot = Ids.slot((int) snapshot[at]);
+            // saveBuffer is only borrowed here, as scratch space.
             BytesInLongs.unpack(snapshot, at + 1, saveBuffer);
             putAndCount(key(slot), saveBuffer);
         }

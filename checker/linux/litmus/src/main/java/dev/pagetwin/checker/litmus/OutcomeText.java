@@ -15,9 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * and HTML reports.
  *
  * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A
- * <em>fact</em> is something that a call reports, and the facts of one run are its <em>outcome</em>. The table has a
- * column for each kernel or model, and each row counts the runs with one outcome. In this example, call 4 loads a tag,
- * and reads 0 in three runs on the patched kernel:
+ * <em>fact</em> is something that a call reports, such as {@code tag=1}. All facts of one run are its <em>outcome</em>.
+ *
+ * <p>The table has a column for each kernel or model, and each row counts the runs with one outcome. In this example,
+ * call 4 loads a tag, and reads 0 in three runs on the patched kernel:
  *
  * <pre>
  *   4: ldg
@@ -34,27 +35,30 @@ final class OutcomeText {
 
     /**
      * The map key of a row of runs that have failed a check. Cases share a row only if the same columns have failed,
-     * for the same reason. So {@code failedBy}, which has a flag for each column, is there just for {@code equals}.
+     * for the same reason.
+     *
+     * @param failedInColumn for each column, whether it has failed for this reason; used only to compare keys
      */
-    private record FailedRow(String reason, List<Boolean> failedBy) {}
+    private record FailedRow(String reason, List<Boolean> failedInColumn) {}
 
     private final Litmus test;
     private final List<String> headings;
-    private final Function<Litmus.Case, List<CaseRuns>> runsOf;
+    /** Gives the runs of a case as a list with one element for each column, in the order of {@link #headings}. */
+    private final Function<Litmus.Case, List<CaseRuns>> runsByColumnOf;
     /** The rows of outcomes, each with the cases that have it. */
     private final Map<OutcomeRowKey, List<Litmus.Case>> rows;
 
     private final PrintedFacts facts;
 
-    /** {@code runsOf} gives the runs of a case under each of the {@code headings}. */
+    /** {@code runsByColumnOf} gives the runs of a case under each of the {@code headings}. */
     OutcomeText(
             Litmus test,
             List<String> headings,
-            Function<Litmus.Case, List<CaseRuns>> runsOf,
+            Function<Litmus.Case, List<CaseRuns>> runsByColumnOf,
             Map<OutcomeRowKey, List<Litmus.Case>> rows) {
         this.test = test;
         this.headings = headings;
-        this.runsOf = runsOf;
+        this.runsByColumnOf = runsByColumnOf;
         this.rows = rows;
         this.facts = new PrintedFacts(
                 test, rows.keySet().stream().map(OutcomeRowKey::outcome).toList());
@@ -74,6 +78,7 @@ final class OutcomeText {
             }
         }
         lines.add(aligned(headings) + "outcome");
+        // The text has the same rows as the JSON and HTML reports.
         for (OutcomeRows.Row row : forReports().rows()) {
             lines.addAll(Wrap.words(aligned(row.counts()), row.text()));
         }
@@ -91,17 +96,17 @@ final class OutcomeText {
     /** The table as data: the shared facts, the rows of outcomes, and then the rows of failed runs. */
     OutcomeRows forReports() {
         List<OutcomeRows.Row> shown = new ArrayList<>();
-        rows.forEach((row, cases) -> shown.add(reportRow(row, cases)));
-        failedRows().forEach((row, cases) -> shown.add(reportFailedRow(row.reason, cases)));
+        rows.forEach((row, cases) -> shown.add(rowOfOutcome(row, cases)));
+        failedRows().forEach((row, cases) -> shown.add(rowOfFailure(row.reason, cases)));
         return new OutcomeRows(headings, facts.sharedValues(), shown);
     }
 
-    private OutcomeRows.Row reportRow(OutcomeRowKey row, List<Litmus.Case> cases) {
+    private OutcomeRows.Row rowOfOutcome(OutcomeRowKey row, List<Litmus.Case> cases) {
         List<@Nullable Long> counts = countsByColumn(cases, runs -> runs.count(row.outcome()));
         return new OutcomeRows.Row(counts, facts.varyingValuesIn(row.outcome()), rowText(row, cases));
     }
 
-    private OutcomeRows.Row reportFailedRow(String reason, List<Litmus.Case> cases) {
+    private OutcomeRows.Row rowOfFailure(String reason, List<Litmus.Case> cases) {
         List<@Nullable Long> counts =
                 countsByColumn(cases, runs -> runs.failureReason().equals(reason) ? runs.failedRuns() : 0);
         String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
@@ -112,18 +117,18 @@ final class OutcomeText {
     private Map<FailedRow, List<Litmus.Case>> failedRows() {
         Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
-            List<CaseRuns> columns = runsOf.apply(testCase);
+            List<CaseRuns> columns = runsByColumnOf.apply(testCase);
             List<String> reasons = columns.stream()
                     .filter(runs -> runs.failedRuns() > 0)
                     .map(CaseRuns::failureReason)
                     .distinct()
                     .toList();
             for (String reason : reasons) {
-                List<Boolean> failedBy = columns.stream()
+                List<Boolean> failedInColumn = columns.stream()
                         .map(runs ->
                                 runs.failedRuns() > 0 && runs.failureReason().equals(reason))
                         .toList();
-                failed.computeIfAbsent(new FailedRow(reason, failedBy), row -> new ArrayList<>())
+                failed.computeIfAbsent(new FailedRow(reason, failedInColumn), row -> new ArrayList<>())
                         .add(testCase);
             }
         }
@@ -147,7 +152,7 @@ final class OutcomeText {
             long sum = 0;
             boolean hasRun = false;
             for (Litmus.Case testCase : cases) {
-                CaseRuns runs = runsOf.apply(testCase).get(column);
+                CaseRuns runs = runsByColumnOf.apply(testCase).get(column);
                 sum += count.applyAsLong(runs);
                 hasRun |= runs.hasRun();
             }
@@ -167,7 +172,8 @@ final class OutcomeText {
     }
 
     /**
-     * Names the cases of a row, as " for ...". Empty if the row applies to all cases and the test has no {@code any}.
+     * Names the cases of a row, as " for ...". Empty if the row applies to all cases, unless the test has a wildcard
+     * line. That is a line such as {@code any 2}, which stands for every sequence of up to two calls.
      */
     private String forCasesSuffix(List<Litmus.Case> cases) {
         return test.hasWildcardLine() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";

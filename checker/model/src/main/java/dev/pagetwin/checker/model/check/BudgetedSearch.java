@@ -73,7 +73,8 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param checksChosenDesign false in pagetwin's self-test
+     * @param checksChosenDesign true for a design that the user has chosen, false for pagetwin's own implementation. A
+     *     chosen design may make some operations impossible, so the search is not extended for those
      */
     BudgetedSearch(
             RunSchedule schedule,
@@ -128,9 +129,9 @@ final class BudgetedSearch {
 
     /** Runs a separate search of these presets, and adds what it has tested to the totals of the main search. */
     private @Nullable FailingRun searchOnly(List<Preset> presets) {
-        // The main search has already replayed the saved counterexamples.
-        RandomSearch separate =
-                new RandomSearch(schedule.forOtherPresetsWithoutReplays(presets), BatchWorkers.threads(1));
+        // A search normally begins by replaying saved counterexamples. The main search has done that, so skip it here.
+        RunSchedule scheduleOfPresets = schedule.forOtherPresetsWithoutReplays(presets);
+        RandomSearch separate = new RandomSearch(scheduleOfPresets, BatchWorkers.threads(1));
         separate.setUnwantedFailureListener(knownFailures::add);
         long seedOfExtension = context.seed() + extraSteps;
         Limit limit = Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop());
@@ -162,6 +163,7 @@ final class BudgetedSearch {
             Limit limit, Predicate<FailingRun> stopsAt, Consumer<FailingRun> onOtherFailure) {
         search.setUnwantedFailureListener(onOtherFailure);
         try {
+            // run() resumes where its previous call stopped, so the same seed does not start the search over.
             return search.run(context.seed(), limit.withStopSignal(context.stop()), progress(), stopsAt);
         } catch (UncheckedIOException e) {
             throw new BadInput("check: cannot continue, " + Output.reason(Objects.requireNonNull(e.getCause())));

@@ -29,10 +29,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state in the search of {@link ContpteTieModel}. That search checks the implementation
- * against the <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs. The core must allow every
- * PTE write and TLB flush of the implementation. Such a check is called a <em>tie</em>. The full specification does not
- * run, so a state is just a snapshot of the implementation.
+ * Computes the successors of a state in the search of {@link ContpteTieModel}. A state is a snapshot of the
+ * implementation.
+ *
+ * <p>The search checks that {@link ContpteBlocks} allows every PTE write and TLB flush of the implementation. That
+ * class is the <em>core</em>: a small specification of contiguous PTEs, used here in place of the full specification. A
+ * check against a core is called a <em>tie</em>.
  *
  * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} does this for each {@code action},
  * which is the number of an operation:
@@ -58,28 +60,29 @@ final class ContpteExpander extends MachineExpander {
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
     /**
-     * A placeholder. {@link Implementation#readState} takes the specification's state, to learn what user space has
-     * stored. This search has no such state, and does not look at stored values.
+     * The specification's state at boot, kept only because {@link Implementation#readState} needs some state, from
+     * which it learns what user space has stored. This search ignores stored values, so the boot state always serves.
      */
     private final Machine bootMachine;
 
+    /** The simulated kernel under test. This class takes and restores its snapshots directly. */
     private final Kernel kernel;
 
-    /** The checker's view of {@link #kernel}, through which operations are run. */
+    /** A wrapper around {@link #kernel} that runs operations on it, and records their PTE writes and TLB flushes. */
     private final Implementation impl;
 
     private final Snapshot bootSnapshot;
 
     /**
-     * Convert the kernel's page tables to the core's types. Hardware sets two bits in a PTE, dirty and young, but the
-     * core has only one such bit. So everything is checked twice, with one translator for each bit.
+     * Each translator converts the kernel's page tables to the core's types. Hardware sets two bits in a PTE, dirty and
+     * young, but the core has only one such bit. So everything is checked twice, with one translator for each bit.
      */
     private final List<ContpteTranslator> translators = new ArrayList<>();
 
     /** The loaded state according to each of the {@link #translators}. */
     private final List<CoreView> loadedViews = new ArrayList<>();
 
-    private final Fingerprint key = new Fingerprint();
+    private final Fingerprint hasher = new Fingerprint();
 
     /** The implementation's snapshot of the loaded state. */
     private Snapshot loadedSnapshot;
@@ -106,7 +109,8 @@ final class ContpteExpander extends MachineExpander {
     public void load(long[] words, int from, int length) {
         loadedSnapshot = Snapshot.unpacked(words, from, length);
         kernel.restore(loadedSnapshot);
-        // The superclass's field "loaded" holds the same state in the specification's types.
+        // Convert the state to the specification's types, which race.isPossible() needs. The inherited field "loaded"
+        // keeps the result while this state is expanded.
         loaded.setMachine(impl.readState(bootMachine));
         loadedViews.clear();
         for (ContpteTranslator translator : translators) {
@@ -132,19 +136,20 @@ final class ContpteExpander extends MachineExpander {
     public void expand(Sink sink) {
         for (int action = 0; action < actionTable.size(); action++) {
             try {
-                takeAloneAndRaced(action, sink);
+                runWithoutAndWithRaces(action, sink);
             } catch (RuntimeException e) {
                 sink.violatingTransition(action, "throws " + e);
                 kernel.restore(loadedSnapshot);
             }
-            // Forget the race that runWithRace has recorded, if any.
+            // Undo the beginVariant() in runWithRace, so that the next action is not taken for a raced one.
             loaded.endVariant();
         }
     }
 
-    /** Takes an action without a race, and then with each race that can set a bit in a block that it writes. */
-    private void takeAloneAndRaced(int action, Sink sink) {
+    /** Runs an operation without a race, then with each race that can set a bit in a block that it writes. */
+    private void runWithoutAndWithRaces(int action, Sink sink) {
         if (impl.run(actionTable.op(action)) instanceof Result.Rejected) {
+            // A rejected operation changes nothing, so the kernel needs no restore.
             return;
         }
         // The accesses that another CPU could have made to the contpte blocks that the operation has just written.
@@ -152,7 +157,7 @@ final class ContpteExpander extends MachineExpander {
         emitIfCoreAllows(action, currentSnapshot(), sink);
         for (PteRace race : races) {
             if (setsBit(race) && race.isPossible(loaded.machine())) {
-                takeAtEachMoment(action, race, sink);
+                runAtEachMoment(action, race, sink);
             }
         }
         kernel.restore(loadedSnapshot);
@@ -160,7 +165,7 @@ final class ContpteExpander extends MachineExpander {
 
     /**
      * Whether the racing access sets a bit in the PTE. A store does. A load sets the young bit, so it matters only if
-     * the preset has the operations that clear that bit, which are the group "age".
+     * the preset enables the kernel path "age", whose operations clear that bit.
      */
     private boolean setsBit(PteRace race) {
         return race.access() == RacingAccess.STORE
@@ -168,25 +173,27 @@ final class ContpteExpander extends MachineExpander {
     }
 
     /** Runs an operation once for each moment at which the other CPU's access could happen. */
-    private void takeAtEachMoment(int action, PteRace race, Sink sink) {
+    private void runAtEachMoment(int action, PteRace race, Sink sink) {
         Set<RaceOutcome> seenOutcomes = new HashSet<>();
-        PteRace moment = RaceMoments.first(race);
-        while (moment != null) {
-            RaceOutcome outcome = runWithRace(action, moment);
+        // A PteRace says both which access the other CPU makes and when. Only the moment changes in this loop.
+        PteRace timedRace = RaceMoments.first(race);
+        while (timedRace != null) {
+            RaceOutcome outcome = runWithRace(action, timedRace);
             boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
             if (hardwareSetBit && seenOutcomes.add(outcome)) {
                 incrementCounter(ContpteTieModel.RACED, sink);
                 emitIfCoreAllows(action, outcome.state(), sink);
             }
-            boolean accessCameBeforeEndOfStep = impl.raceOverlapped();
-            moment = RaceMoments.next(moment, accessCameBeforeEndOfStep);
+            // False if the moment never came, such as "before the third write" in an operation with two writes.
+            boolean momentWasReached = impl.raceOverlapped();
+            timedRace = RaceMoments.next(timedRace, momentWasReached);
         }
     }
 
     private RaceOutcome runWithRace(int action, PteRace race) {
         Op raced = new Raced(actionTable.op(action), race);
-        // Record the raced operation as a "variant" of the plain one, so that a report of a failure names the race too.
-        // expand() ends the variant.
+        // Until expand() calls endVariant(), loaded.currentOp() returns the raced operation in place of the plain one.
+        // So the report of a failure names the race too.
         loaded.beginVariant(raced);
         kernel.restore(loadedSnapshot);
         impl.run(raced);
@@ -223,7 +230,7 @@ final class ContpteExpander extends MachineExpander {
     private void emit(int action, Snapshot state, Sink sink) {
         long[] words = new long[state.packedWords()];
         state.pack(words, 0);
-        key.compute(words, 0, words.length);
-        sink.successor(action, key.hi(), key.lo(), words, 0, words.length);
+        hasher.compute(words, 0, words.length);
+        sink.successor(action, hasher.hi(), hasher.lo(), words, 0, words.length);
     }
 }

@@ -27,8 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param settings the settings of the search: its preset, its design, and which failures it wants to find
  * @param outcome the raw result of the search engine: how it ended, and its counts
  * @param failingSteps a shortest operation sequence that fails, or null if none was found. Only failures selected by
- *     {@link ExplorationSettings#wantedFailures} count. A deadlock or leak may have a shorter sequence, unless a design
- *     is searched with {@link Compare#PROGRESS}.
+ *     {@link ExplorationSettings#wantedFailures} count. For a deadlock or leak, the sequence is sure to be a shortest
+ *     one only if a design is searched with {@link Compare#PROGRESS}, which tests every state for them directly.
  * @param peakBytes peak memory use of the engine's tables and queue
  * @param nanos elapsed nanoseconds
  */
@@ -47,6 +47,7 @@ public record ExplorationResult(
     /** The comparison mode in which a replay of {@link #failingSteps} shows the failure. */
     public Compare compareForReplay() {
         SearchResult.Violation violation = outcome.violation();
+        // A violation "of progress" is a state from which a call cannot finish, or memory cannot be freed.
         boolean isDeadlockOrLeak = violation != null && violation.ofProgress();
         // A search finds deadlocks and leaks in every mode, but a replay looks for them only in the mode PROGRESS.
         return isDeadlockOrLeak ? Compare.PROGRESS : settings.compare();
@@ -61,17 +62,16 @@ public record ExplorationResult(
     // ---- progress, which means that there is no deadlock and no leak
 
     /**
-     * The number of states that were checked for a property. Each state is checked for only one of the two: a state
-     * with work in progress for {@link Liveness#CALLS_FINISH}, and an idle state for {@link
-     * Liveness#TEARDOWN_FREES_ALL}.
+     * The number of states that were checked for this property. A state with work in progress is checked only for
+     * {@link Liveness#CALLS_FINISH}, and an idle state only for {@link Liveness#TEARDOWN_FREES_ALL}.
      */
     public long statesCheckedFor(Liveness property) {
         return counter(CoverageCounters.indexOfProgressProperty(property));
     }
 
     /**
-     * The number of states whose progress got a search of its own, because the cheap proof ({@link ProgressProof}) did
-     * not apply to them, or because a design is searched with {@link Compare#PROGRESS}.
+     * The number of states that were tested directly for deadlocks and leaks, each by a small search. Normally the
+     * cheap {@link ProgressProof} spares most states that test, but not for a design with {@link Compare#PROGRESS}.
      */
     public long statesWithProgressSearch() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);
@@ -92,7 +92,7 @@ public record ExplorationResult(
 
     // ---- single counters
 
-    /** The number of states in which no operation changes anything. */
+    /** The number of states in which no operation changes anything. This is only a statistic, and no failure. */
     public long stuckStates() {
         return counter(CoverageCounters.STUCK_STATES);
     }
@@ -107,14 +107,17 @@ public record ExplorationResult(
         return counter(CoverageCounters.IGNORED_FAILURES);
     }
 
-    /** The number of correct steps in which the design made another legal choice than pagetwin's own implementation. */
+    /**
+     * The number of steps in which the design's result or state was legal, but differed from that of pagetwin's own
+     * implementation. For example, the design refused to save a page's tags.
+     */
     public long stepsWithOtherChoice() {
         return counter(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
     }
 
     /**
-     * The names of the broken monitors that only warn: they ask for a human's review, and do not fail the search. A
-     * monitor is a rule about the PTE writes and TLB flushes of a step.
+     * The names of the review monitors that some step has broken. A monitor is a rule about the PTE writes and TLB
+     * flushes of a step. Breaking a <em>review</em> monitor does not fail the search, but asks a human to look.
      */
     public List<String> monitorsBrokenForReview() {
         List<String> names = new ArrayList<>();
@@ -145,8 +148,8 @@ public record ExplorationResult(
     }
 
     /**
-     * Some presets have a larger machine in order to reach a certain situation, such as two pages in swap. This is the
-     * number of states that are in that situation.
+     * A <em>widening</em> gives a preset a larger machine, with the goal of reaching a certain situation, such as two
+     * pages in swap. This is the number of states that are in that situation.
      */
     public long statesMeetingWideningGoal() {
         return counter(CoverageCounters.WIDENING_GOAL_MET);
@@ -266,6 +269,7 @@ public record ExplorationResult(
 
     private List<OpCount> opCounts() {
         List<OpCount> opCounts = new ArrayList<>();
+        // The "alphabet" has a list for each of Ops.KINDS, with every enabled combination of its arguments.
         List<List<Op>> opsByKind = settings.preset().alphabet();
         // The engine calls each combination an "action", and numbers the actions in this order.
         int action = 0;

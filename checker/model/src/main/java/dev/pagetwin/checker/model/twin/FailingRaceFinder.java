@@ -48,16 +48,18 @@ public final class FailingRaceFinder {
      * @param before the state after the earlier steps
      */
     public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
-        Implementation alone = bootAndReplay(earlier);
-        QuickChecks checks = new QuickChecks(alone, monitors);
-        Binding kernelMethod = Binding.forOperation(op);
+        Implementation implWithoutRace = bootAndReplay(earlier);
+        QuickChecks checks = new QuickChecks(implWithoutRace, monitors);
+        // A binding calls the kernel's method for one kind of operation.
+        Binding binding = Binding.forOperation(op);
         Result expected = op.apply(before).result();
-        boolean failsAlone = checks.runAndCheckEvents(kernelMethod, op, before, expected) == QuickChecks.CHECK_FAILED;
-        if (failsAlone) {
+        // Run the step without a race, and check its result, PTE writes and TLB flushes.
+        int checkResult = checks.runAndCheckEvents(binding, op, before, expected);
+        if (checkResult == QuickChecks.CHECK_FAILED) {
             return op;
         }
         // Try the races that could matter to the PTE writes that the step has just made.
-        for (PteRace race : alone.raceWindows().atEachWrite()) {
+        for (PteRace race : implWithoutRace.raceWindows().atEachWrite()) {
             if (race.isPossible(before)) {
                 Raced failing = race.access() == RacingAccess.GUP
                         ? tryLocklessRead(earlier, before, op, race)
@@ -76,11 +78,11 @@ public final class FailingRaceFinder {
     }
 
     /**
-     * Runs the step before the reader's first PTE read, in the next try before its second, and so on through all its
-     * reads. Returns the step with the first race that fails, or else null.
+     * Tries the step at each point of a lockless read: before the reader's first PTE read, then before its second, and
+     * so on until the reader has no more reads. Returns the step with the first race that fails, or else null.
      */
-    private @Nullable Raced tryLocklessRead(List<Op> earlier, Machine before, Op op, PteRace atFirstRead) {
-        PteRace race = atFirstRead;
+    private @Nullable Raced tryLocklessRead(List<Op> earlier, Machine before, Op op, PteRace raceAtFirstRead) {
+        PteRace race = raceAtFirstRead;
         Verdict verdict = tryRace(earlier, before, op, race);
         while (verdict == Verdict.PASSED) {
             race = oneReadLater(race);
@@ -89,6 +91,7 @@ public final class FailingRaceFinder {
         return verdict == Verdict.FAILED ? new Raced(op, race) : null;
     }
 
+    /** The same race, one PTE read later. A race's number counts either writes or reads, and here it counts reads. */
     private static PteRace oneReadLater(PteRace race) {
         return race.atMoment(/* countsWrites= */ false, race.number() + 1);
     }
@@ -105,7 +108,9 @@ public final class FailingRaceFinder {
         Raced raced = new Raced(op, race);
         QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
         QuickChecks.RacedStepResult run = quick.runWithRace(raced, before);
-        if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
+        // The slow, full check is needed only if the quick checks cannot show that the step has passed.
+        boolean hasSurelyPassed = passesQuickChecks(op, race, before, run, quick);
+        if (!hasSurelyPassed && failsFullCheck(earlier, before, raced)) {
             return Verdict.FAILED;
         }
         return run.overlapped() ? Verdict.PASSED : Verdict.PASSED_WITHOUT_OVERLAP;
@@ -114,6 +119,7 @@ public final class FailingRaceFinder {
     /** Runs the step again with every check. The quick checks can prove a pass, but not a failure. */
     private boolean failsFullCheck(List<Op> earlier, Machine before, Raced raced) {
         StepChecker checker = new StepChecker(bootAndReplay(earlier), compare, new Oracle());
+        // The step's number only labels the failure, which is discarded here, so any number will do.
         return checker.step(raced, before, /* number= */ 1).divergence() != null;
     }
 
@@ -136,6 +142,7 @@ public final class FailingRaceFinder {
         // With PTE_CONT, the bit that was set stands for the whole contpte block.
         boolean hadPteCont = hardwareUpdate.contiguous();
         List<Outcome> outcomesOfBothOrders = race.outcomes(before, hadPteCont, /* step= */ op::apply);
+        // The "tolerant" check compares the states, but ignores differences that no program can see.
         return outcomesOfBothOrders.stream()
                 .anyMatch(allowed ->
                         allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
@@ -145,10 +152,11 @@ public final class FailingRaceFinder {
     private Implementation bootAndReplay(List<Op> steps) {
         Implementation impl = new Implementation(design.boot(bounds), bounds);
         try {
+            // The results are not needed, so they are not decoded into Result objects.
             steps.forEach(op -> impl.runWithoutDecoding(Binding.forOperation(op), op));
         } catch (Throwable e) {
             rethrowIfLimitOfPagetwin(e);
-            // These steps have passed before, so the design is not deterministic.
+            // The same steps passed earlier and have now thrown. Report that the design is not deterministic.
             throw design.exceptionForUnrepeatedFailure();
         }
         return impl;
@@ -156,6 +164,7 @@ public final class FailingRaceFinder {
 
     /** Throws if the design is not to blame for the exception, as when pagetwin has run out of memory. */
     private static void rethrowIfLimitOfPagetwin(Throwable e) {
+        // findRealFailure throws in just those cases. Its return value is not needed.
         CaughtExceptions.findRealFailure(e);
     }
 }

@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Splits a failing test of a {@link Promise} into separate bugs. A promise is a documented guarantee of the kernel, and
  * its test is a program of independent calls. Each call checks the promise under different circumstances.
  *
- * <p>A run is judged only up to its first failure. So this class runs the calls after the failing call again, until
- * they all pass, or fail in another way than by a broken promise.
+ * <p>A run is judged only up to its first failure, which may hide others. So this class runs the remaining calls as a
+ * new program. It repeats that until a run passes, or has a failure that is not a broken promise.
  *
  * <p>It also simplifies each failing call. For example, if synchronous tag checks are broken, the call that tests them
  * after a fork fails, and so does the call that tests them under a tracer. Both simplify to the same plain call.
@@ -42,7 +42,7 @@ public final class BrokenPromises {
             if (isNewSymptom) {
                 failing.add(simplify(runner, outcome, symptom));
             }
-            int failingIndex = outcome.judgedCalls(); // all calls before it have passed
+            int failingIndex = indexOfFailingCall(outcome);
             List<Call> laterCalls =
                     program.calls().subList(failingIndex + 1, program.calls().size());
             outcome = runner.run(new Program(program.setup(), laterCalls));
@@ -52,6 +52,11 @@ public final class BrokenPromises {
             failing.add(outcome);
         }
         return failing;
+    }
+
+    /** {@link Outcome#judgedCalls} counts the calls that have passed, so it is also the index of the failing call. */
+    private static int indexOfFailingCall(Outcome outcome) {
+        return outcome.judgedCalls();
     }
 
     /** A broken promise, and the bits in which the call's result differs from the expected result. */
@@ -66,15 +71,17 @@ public final class BrokenPromises {
             if (wrongResult == null) {
                 return null;
             }
+            // The first of the allowed results serves as the expected one.
             long expected = wrongResult.allowed().get(0);
             long wrongBits = wrongResult.found() ^ expected;
-            return new Symptom(failure.subject(), wrongBits);
+            String promiseName = failure.subject();
+            return new Symptom(promiseName, wrongBits);
         }
     }
 
     /** Returns the outcome of the simplest call that gets the same bits wrong. */
     private static Outcome simplify(Runner runner, Outcome outcome, Symptom symptom) {
-        Call failingCall = outcome.program().calls().get(outcome.judgedCalls());
+        Call failingCall = outcome.program().calls().get(indexOfFailingCall(outcome));
         for (Call call : simplerCalls(failingCall)) {
             Program program = new Program(outcome.program().setup(), List.of(call));
             // Skip a variant for which the specification defines no result.
@@ -83,8 +90,9 @@ public final class BrokenPromises {
                 continue;
             }
             Outcome simpler = runner.run(program);
-            Symptom shown = Symptom.of(simpler);
-            if (shown != null && shown.wrongBits() == symptom.wrongBits()) {
+            Symptom simplerSymptom = Symptom.of(simpler);
+            // Only the bits are compared: the simpler call may break a promise of another name.
+            if (simplerSymptom != null && simplerSymptom.wrongBits() == symptom.wrongBits()) {
                 return simplify(runner, simpler, symptom);
             }
         }
@@ -96,15 +104,17 @@ public final class BrokenPromises {
      * arguments:
      *
      * <ul>
-     *   <li>{@code ACROSS}: an event, such as a fork or a signal handler, between the settings and their observation;
+     *   <li>{@code ACROSS}: an event, such as a fork or a signal, after the thread chooses its MTE settings and before
+     *       the call checks them;
      *   <li>{@code TCO}: PSTATE.TCO is set, which turns tag checks off;
      *   <li>{@code STORE_ONLY}: only stores have their tags checked;
      *   <li>{@code PREFERRED}: the CPU's preferred tag check mode;
-     *   <li>{@code SHOW}: what the call returns, such as the ptrace regset or the result of prctl() ("control");
-     *   <li>{@code CHECKS}: the tag check modes that the thread asks for.
+     *   <li>{@code SHOW}: the value that the call returns. "regset", which is read with ptrace, is simplified to
+     *       "control", which is read with prctl();
+     *   <li>{@code CHECKS}: the tag check modes that the thread asks for. "both" is simplified to "sync" or "async".
      * </ul>
      *
-     * <p>The value 0 is the default of each argument.
+     * <p>The first four are dropped by setting them to 0, their default. {@link Call#has} is true for any other value.
      */
     private static List<Call> simplerCalls(Call call) {
         List<Call> calls = new ArrayList<>();

@@ -44,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Run the command, if the kernel has swap and memory tagging (MTE).
  * </ol>
  *
- * <p>A <em>baseline</em> has nothing to do with the base. It is a file that lists known failures, so that they are not
+ * <p>The <em>base</em> is a kernel, but a <em>baseline</em> is a file. It lists known failures, so that they are not
  * reported as new. Each failure is listed by its {@link Signature}, a text that identifies it.
  */
 public final class KernelBoot {
@@ -69,9 +69,10 @@ public final class KernelBoot {
         List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
+            // The kernels boot here: bootErrors() starts a VM if the runner has none yet.
             errorsOfBase = base == null ? null : base.bootErrors();
-            boolean hasBootRegression = reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary);
-            if (hasBootRegression) {
+            boolean bootFailsRun = reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary);
+            if (bootFailsRun) {
                 return null;
             }
             checkGuest(target.vm(), runner, summary);
@@ -80,9 +81,10 @@ public final class KernelBoot {
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().shouldStop()));
         } catch (Runner.Crash crash) {
-            // The kernel has crashed outside a test program. Add two results: one for the crash, and one that says that
-            // the tests could not run.
+            // The kernel has crashed outside a test program. Errors at boot may explain the crash, so report them. The
+            // return value is not needed, since the run ends anyway.
             reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
+            // Add two results: one for the crash, and one that says that the tests could not run.
             BootCrash bootCrash = new BootCrash(crash.failure());
             summary.add(bootCrash);
             summary.add(new TestsPrevented(bootCrash));
@@ -96,7 +98,8 @@ public final class KernelBoot {
      *
      * @param errorsOfBase the errors at the boot of the base; null without a base
      * @param errors the errors at the boot of the tested kernel
-     * @return whether a regression fails the run. No tests should run then, since they would only show its consequences
+     * @return true if there is a regression that the user's baseline does not accept. No tests should run then, since
+     *     they would only show its consequences
      */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> errorsOfBase,
@@ -122,8 +125,8 @@ public final class KernelBoot {
      * sysctl. Also notes the versions of the tools, and whether VM snapshots are unavailable. Without snapshots, the
      * only way to give a test a clean guest is to reboot.
      */
-    private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
-        Map<Setting, String> errorBySetting = vm.refusedSettings(runner.vm());
+    private static void checkGuest(VmConfig config, Runner runner, KernelSummary summary) {
+        Map<Setting, String> errorBySetting = config.refusedSettings(runner.vm());
         if (!errorBySetting.isEmpty()) {
             // Only the first refused setting is reported.
             Map.Entry<Setting, String> firstRefusal =
@@ -133,7 +136,7 @@ public final class KernelBoot {
             String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
         }
-        vm.host().versions().lines().forEach(line -> summary.detailNote(Topic.TOOLS, line));
+        config.host().versions().lines().forEach(line -> summary.detailNote(Topic.TOOLS, line));
         String whyNoSnapshots = runner.vm().whyNoSnapshots();
         if (whyNoSnapshots != null) {
             summary.note(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
@@ -160,7 +163,7 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /** Returns the user's {@code --baseline} if there is one, and otherwise the baselines that come with pagetwin. */
+    /** Returns the user's {@code --baseline} if there is one, and otherwise the default baselines. */
     private static List<Baseline> chooseBaselines(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
@@ -168,8 +171,9 @@ public final class KernelBoot {
         if (userGaveBaseline) {
             return List.of(context.baseline());
         }
-        if (target.knownFailureFiles().isEmpty()) {
-            // No baseline comes with pagetwin for this kernel, so the summary should not name any.
+        List<Path> defaultBaselines = target.knownFailureFiles();
+        if (defaultBaselines.isEmpty()) {
+            // This kernel has no default baseline, so the summary should not name any.
             return List.of();
         }
         return defaultBaselineFiles(target, release, summary).stream()
@@ -177,14 +181,15 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /** Returns the baselines to use, from those that come with pagetwin ({@code target.knownFailureFiles()}). */
+    /** Chooses among the default baselines. These are the files that come with pagetwin and list known failures. */
     private static List<Path> defaultBaselineFiles(KernelTarget target, String release, KernelSummary summary) {
-        boolean hasBase = target.base() != null;
-        if (hasBase) {
+        boolean hasBaseKernel = target.base() != null;
+        if (hasBaseKernel) {
+            // A listed failure is still tried on the base kernel, so all default baselines can be used.
             return target.knownFailureFiles();
         }
-        // Without a base to compare with, any failure that a baseline lists counts as known. So leave out the files
-        // whose bugs are fixed in this release, and name the remaining files in the summary.
+        // Without a base kernel, any listed failure counts as known. So leave out the default baselines whose bugs are
+        // fixed in this release, and name the others in the summary.
         List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
         String joinedNames =
                 files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
@@ -196,26 +201,27 @@ public final class KernelBoot {
     /** Runs the command if the kernel has swap and MTE, and adds the notes that every command needs. */
     private static void runCommand(KernelRun run, Consumer<KernelRun> command) {
         KernelSummary summary = run.summary();
-        VmConfig vm = run.target().vm();
+        VmConfig config = run.target().vm();
         GuestLimitNotes.nameKernel(summary, run.features());
         Prerequisites prerequisites = new Prerequisites(run.features());
         if (!VerdictTable.passes(prerequisites)) {
             summary.add(prerequisites);
             return;
         }
-        reportMemoryOptions(vm, run.runner(), summary);
-        GuestLimitNotes.reportMissingChecks(summary, vm);
+        reportMemoryOptions(config, run.runner(), summary);
+        GuestLimitNotes.reportMissingChecks(summary, config);
         command.accept(run);
         summary.addErrorsBetweenPrograms(run.runner().errorsBetweenPrograms());
+        // Of the bugs that the command has found, note those that the judge has excused as known.
         ExcusedFailureNotes.reportKnownBugs(summary, run.reportedBugs());
     }
 
     /**
      * If the guest was booted with special memory options, asks the guest which options are in force, and notes them.
      */
-    private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
-        if (MemoryOptions.areUsedBy(vm)) {
-            // Reset the guest to its state after boot, with the default settings.
+    private static void reportMemoryOptions(VmConfig config, Runner runner, KernelSummary summary) {
+        if (MemoryOptions.areUsedBy(config)) {
+            // Reset the guest to its state after boot. A SETUP call without arguments stands for the default settings.
             runner.reset(Call.of(CallType.SETUP));
             summary.note(Topic.GUEST, String.join(", ", MemoryOptions.describeActiveOptions(runner.vm())));
         }

@@ -28,26 +28,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The state of one command on a booted kernel. {@link KernelBoot} creates this record and passes it to the command: a
  * search, a replay, a shrink or the user's tests. The command adds results to the summary as it goes, so that they
- * survive if QEMU fails later. The collections from {@code reportedBugs} on start empty, and the command fills them
- * too.
+ * survive if QEMU fails later. The last six components are empty at first, and the command fills them too.
  *
  * @param target the kernels to test, and the options of the command
+ * @param context the settings and services that any command has, such as its budget and its output directory
  * @param summary receives the results and the lines of the report
  * @param runner runs programs on the kernel under test
  * @param base runs programs on the base, which is the kernel without the patch under test; null if there is no base
  * @param features what the kernel under test supports
- * @param knownSignatures identify the failures that the lists of known bugs name. With a patch, the lists of all
- *     releases are used by default
+ * @param knownSignatures the signatures in the lists of known bugs. If there is a base, the default is to use the lists
+ *     of all Linux releases
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
  * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after
  *     each call
- * @param samplePrograms the programs of the regressions, samples from litmus tests, and a few programs for each path
- *     through the patch. Lines that the patch deletes exist only in the base, so these programs later run there to
- *     measure the coverage of those lines
- * @param callsReachingPatch the tested system calls that ran changed code and did something new. A call is represented
- *     by the {@link State} after it, which includes the way to get there
+ * @param samplePrograms programs to run later on the base, to measure the coverage of the lines that the patch deletes.
+ *     They are the programs of the regressions, samples from litmus tests, and a few for each path through the patch
+ * @param callsReachingPatch the tested system calls that ran changed code and did something new. Each is stored as the
+ *     {@link State} after the call, which includes the calls that lead to that state
  * @param ranOnBase the base's instructions that have run, for the coverage of deleted lines
  */
 public record KernelRun(
@@ -111,8 +110,9 @@ public record KernelRun(
     }
 
     /**
-     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. A bug that is not
-     * known is dropped if it is only a special case of a bug that was reported earlier.
+     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. <em>Known</em>
+     * means that the judge has excused the bug, not that this run has reported it before. A known bug always gets a
+     * result. Any other bug gets none if it is only a special case of one in {@code reportedBugs}.
      *
      * @param strategy the kind of test that has found the bug, such as races
      */
@@ -121,6 +121,7 @@ public record KernelRun(
         if (needsOwnResult) {
             TestResult plainResult = failureReporter().resultWithCounterexample(bug);
             TestResult test = new PageStateExplainer(this).explainBug(plainResult, bug);
+            // The details of a possible security bug are withheld, that is, kept out of the public report.
             boolean withheld = failureReporter().isWithheld(bug);
             // The attempts are the judge's log: repeating the failure, shrinking it, and trying it on the base.
             if (!bug.attempts().isEmpty()) {
@@ -142,7 +143,10 @@ public record KernelRun(
         }
     }
 
-    /** Returns the runners' guests to their pools, so that the threads of a search can use them without a boot. */
+    /**
+     * Returns the runners' VMs to their pools, so that the threads of a search can use them without a boot. A closed
+     * runner remains usable: it takes a VM again when it needs one.
+     */
     public void releaseVms() {
         runner.close();
         if (base != null) {
@@ -166,6 +170,7 @@ public record KernelRun(
 
     /** Makes a {@link Bug}, which is a group of like failures, from a single failure and the judge's decision on it. */
     Bug asBug(Finding finding, Judgement judgement) {
-        return new Bug(finding.signature(), judgement, /* count= */ 1, judge.mayHarmBase(finding));
+        boolean mayShowSecurityBugOfBase = judge.mayHarmBase(finding);
+        return new Bug(finding.signature(), judgement, /* count= */ 1, mayShowSecurityBugOfBase);
     }
 }

@@ -13,14 +13,13 @@ import java.util.function.UnaryOperator;
 /**
  * Makes the calls and settings of a failing test program simpler, for the {@link Shrinker}. For example, a racing call
  * on eight pages may become an ordinary call on one page. Dropping calls is the job of {@link CallDropper}.
- * The {@code try} methods of the {@link ShrinkingCase} run an edited program, and adopt it as the current program if it
- * still fails.
+ *
+ * <p>The {@link ShrinkingCase} holds the current failing program. To <i>try</i> an edit is to run the edited program.
+ * If that still fails, it becomes the current program.
  *
  * <p>A program is a list of calls, which are system calls and memory accesses. Its settings are the arguments of one
- * more {@link Call}, the <i>setup</i>. {@code call.with(arg, value)} returns a changed copy of a call, and has no
- * effect on a call that does not take that argument. To <i>reset</i> an argument is to give it its simplest value.
- *
- * <p>An <i>injection</i> is the argument fail-nth, which makes the n-th allocation of a call fail.
+ * more {@link Call}, the <i>setup</i>. To <i>reset</i> an argument is to give it its simplest value. An
+ * <i>injection</i> is the argument fail-nth, which makes the n-th allocation of a call fail.
  */
 final class CallSimplifier {
     /**
@@ -35,13 +34,14 @@ final class CallSimplifier {
         this.current = current;
     }
 
+    /** Tries a single edit that removes every race and injection. If the failure needs any of them, all stay. */
     void removeAllRacesAndInjections() {
         tryOnSetupAndAllCalls(CallSimplifier::withoutRaceAndInjection);
     }
 
     /**
-     * Removes those races and injections that the failure does not need. This helps later edits: racing calls can only
-     * be dropped together, and races and injections make a failure depend on timing.
+     * Finds by bisection the races and injections that the failure does not need, and removes them. Both make a failure
+     * depend on timing, which hinders later edits. Also, the calls of a race cannot be dropped one at a time.
      */
     void removeNeedlessRacesAndInjections() {
         removeRacesAndInjections(0, current.program().calls().size());
@@ -91,7 +91,7 @@ final class CallSimplifier {
                 call -> isReclaim(call) ? call.withType(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
     }
 
-    /** The {@link CallTable} marks each kind of reclaim by naming plain {@code RECLAIM} as its simpler form. */
+    /** The {@link CallTable} gives each type a simpler type. For each kind of reclaim, that is {@code RECLAIM}. */
     private static boolean isReclaim(Call call) {
         return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
     }
@@ -150,15 +150,16 @@ final class CallSimplifier {
     private static List<Call> simplerVariants(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg arg : call.type().args()) {
+            // has() tests the value of the argument, not whether the call takes it.
             boolean differsFromDefault = call.has(arg);
             if (differsFromDefault && !WHERE_AND_WHEN.contains(arg)) {
                 calls.add(reset(call, arg));
             }
         }
-        // For the 5 pages 0 to 4, the lower half is pages 0 to 2, and the upper half is pages 2 to 4.
-        int half = call.len() / 2;
-        Call lowerHalf = call.with(Arg.LEN, call.len() - half);
-        Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
+        // The halves of an odd range share the middle page: pages 0 to 4 give pages 0 to 2, and pages 2 to 4.
+        int droppedPages = call.len() / 2;
+        Call lowerHalf = call.with(Arg.LEN, call.len() - droppedPages);
+        Call upperHalf = lowerHalf.with(Arg.VA, call.va() + droppedPages);
         // The value of RACE is the number of following calls that run in a second thread.
         Call withOneRacingCall = call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE)));
         Call ofSimplerType = call.withType(CallTable.row(call.type()).simpler());
@@ -172,14 +173,16 @@ final class CallSimplifier {
                 .mapToInt(Call::pagesNeeded)
                 .max()
                 .orElse(1);
+        // Only the setup changes: with() has no effect on a call that does not take the argument.
         tryOnSetupAndAllCalls(call -> call.with(Arg.PAGES, pages));
     }
 
     /**
      * Resets the settings, first all together and then one by one. If the failure needs other programs to run earlier
-     * in the same boot, their settings are reset too. These few runs are made even when the budget for shrinking is
-     * spent, because one needless setting can make a short reproducer in C impossible. They are skipped if {@link
-     * ShrinkingCase#shouldGiveUp} is true.
+     * in the same boot, their settings are reset too.
+     *
+     * <p>One needless setting can make a short C reproducer impossible, so these few runs ignore the usual budget. They
+     * are skipped only if shrinking is interrupted, or if a failure that looks known has spent its own small budget.
      */
     void resetSettings() {
         List<Arg> settings =
@@ -206,15 +209,17 @@ final class CallSimplifier {
     private static Program withDefaults(List<Arg> settings, Program original) {
         Call setup = original.setup();
         for (Arg setting : settings) {
-            setup = setup.with(setting, setting.min());
+            setup = setup.with(setting, setting.min()); // the default of a setting is its minimum
         }
         return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).withoutUndefinedCalls();
     }
 
     /**
-     * Sets an argument to its simplest value, which is normally its minimum. But nonzero data and tags become 1, since
-     * a stored 0 could not be told from a lost value. A call's delay says when its race starts or its SIGKILL arrives.
-     * If the call now has neither, its delay is reset too.
+     * Sets an argument to its simplest value, which is normally its default, the minimum. But nonzero data and tags
+     * become 1, since a stored 0 could not be told from a lost value.
+     *
+     * <p>A call's delay says when its race starts or its SIGKILL arrives. If the call now has neither, its delay is
+     * reset too.
      */
     private static Call reset(Call call, Arg arg) {
         boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;

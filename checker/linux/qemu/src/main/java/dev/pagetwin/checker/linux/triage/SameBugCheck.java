@@ -37,7 +37,10 @@ final class SameBugCheck {
     private final Runner base;
     private final Runner patched;
 
-    /** The patched kernel's failure, with the original program. Unless the kernel has crashed, the program is cut off after the failing call. */
+    /**
+     * The patched kernel's failure, with the original program. Unless the kernel has crashed, the program is cut off
+     * after the failing call.
+     */
     private final Finding finding;
 
     SameBugCheck(DisputedFailure disputed) {

@@ -37,9 +37,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
     }
 
     /**
-     * Returns the problems of this run: its failed cases, and its abnormal ending if it has one. Without such an ending, a skipped case
-     * counts too if it passes in {@code reference}. Each key names a problem, and is the same in every run. Each value is a text
-     * for the report.
+     * Returns the problems of this run: its failed cases, and its abnormal ending if it has one. Without such an
+     * ending, a skipped case counts too if it passes in {@code reference}. Each key names a problem, and is the same in
+     * every run. Each value is a text for the report.
      *
      * @param reference the output to compare with, normally from the kernel without the patch
      */

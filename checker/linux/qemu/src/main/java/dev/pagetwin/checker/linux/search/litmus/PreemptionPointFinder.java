@@ -4,6 +4,7 @@ import dev.pagetwin.checker.linux.guest.vm.Footprint;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -28,16 +30,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and its <em>landmarks</em>: the
- *       moments at which it drops a lock or runs patched code ({@link Profile#points}).
+ *       moments at which it drops a lock or runs code that the patch under test changes ({@link Profile#points}).
  *   <li>The <em>recorded</em> run uses a VM with one CPU that records the accesses to shared kernel memory. Its timing
- *       differs a little, so the times of the accesses are converted to those of the real run.
+ *       differs a little. The landmarks that both runs share are used to convert its times to those of the real run.
  * </ol>
  *
- * <p>A <em>time</em> is a number of instructions from the start of the call. An interrupt arrives somewhat after it is
- * requested. The time at which to request it is the <em>delay</em>. For example, an access at time 510 of the recorded
- * run may come at time 540 of the real run. If interrupts arrive 40 instructions late, its delay is 500.
+ * <p>A <em>time</em> is a number of instructions from the start of the call. The call is preempted by an interrupt,
+ * which usually arrives later than requested. The <em>delay</em> is the time to request. For example, if an access
+ * comes at time 540 of the real run, and interrupts arrive 40 instructions late, then the delay is 500.
  */
 public final class PreemptionPointFinder {
+    /** Only the timing of the runs is needed here, not whether they pass. */
+    private static final Consumer<Outcome> IGNORE_OUTCOME = outcome -> {};
+
     private final Profile realRun;
     private final Profile recordedRun;
     /** How many instructions later than requested an interrupt arrives. */
@@ -61,16 +66,16 @@ public final class PreemptionPointFinder {
      */
     public static @Nullable PreemptionPoints find(Runner runner, Program program, int index) {
         Call setup = program.setup();
-        // The call must run to its end, so it gets no SIGKILL.
+        // The call must run to its end. KILL is a flag, and 0 means that the process gets no SIGKILL.
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
 
-        MeteredKernel kernel = new MeteredKernel(runner, unused -> {});
-        Profile realRun = kernel.profile(new Program(setup, earlier), call, unused -> {});
+        MeteredKernel kernel = new MeteredKernel(runner, IGNORE_OUTCOME);
+        Profile realRun = kernel.profile(new Program(setup, earlier), call, IGNORE_OUTCOME);
         if (realRun == null) {
             return null;
         }
-        // The latency is measured with a program of its own, which takes only these settings from the test.
+        // A separate program measures the latency. It shares only the test's boot settings and swap device.
         Call latencySettings = Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
         int latency = kernel.measureInterruptLatency(latencySettings);
 
@@ -84,7 +89,7 @@ public final class PreemptionPointFinder {
 
     /**
      * Times a call on a VM that records its accesses. Returns null if the kernel has no such VM, or the call does not
-     * return there.
+     * return there. The list of accesses is called a {@link Footprint}, and each access a {@link Footprint.Touch}.
      */
     private static @Nullable Profile recordRun(Vm.Image image, Program prefix, Call call) {
         Vm.Image recording = image.withFootprints();
@@ -92,16 +97,17 @@ public final class PreemptionPointFinder {
             return null;
         }
         try (Runner recorder = new Runner(recording)) {
-            return new MeteredKernel(recorder, unused -> {}).profile(prefix, call, unused -> {});
+            return new MeteredKernel(recorder, IGNORE_OUTCOME).profile(prefix, call, IGNORE_OUTCOME);
         }
     }
 
     private PreemptionPoints pointsOf(Call call) {
         List<Trace.Point> landmarks = realRun.points();
-        // A load or store that does not enter the kernel has no landmarks, and no accesses that could be missing.
+        // A load or store without landmarks is taken to stay in user space. It then has no kernel accesses to record.
         boolean staysOutsideKernel = call.type().isMemoryAccess() && landmarks.isEmpty();
         boolean hasAllAccesses = recordedRun.footprint().complete() || staysOutsideKernel;
-        // The landmarks are a fallback. The accesses were recorded on one CPU, and may be incomplete.
+        // Preempt at the landmarks too if the recording may not be enough: it is incomplete, or it was made on one CPU
+        // while the test has two.
         boolean needsLandmarks = hasTwoCpus || !hasAllAccesses;
         List<Integer> landmarkDelays = needsLandmarks
                 ? landmarks.stream().map(point -> delayFor(timeOf(point))).toList()
@@ -109,15 +115,19 @@ public final class PreemptionPointFinder {
         return new PreemptionPoints(accessesByDelay(), landmarkDelays, delayAfterReturn(), hasAllAccesses);
     }
 
-    /** A delay by which the call has returned. The measured latency may be negative, so the margin is its magnitude. */
+    /**
+     * A delay so long that the interrupt arrives after the call has returned. The safety margin is the absolute value
+     * of the latency, which is negative if the measured interrupts came earlier than requested.
+     */
     private int delayAfterReturn() {
         int margin = Math.abs(interruptLatency);
         return delayFor(realRun.length() + margin);
     }
 
     /**
-     * Returns for each delay the numbers of the kernel instructions that access shared memory at that moment. With one
-     * CPU, an atomic section cannot be preempted, so all accesses in the section get the delay of its first access.
+     * Maps each delay to the kernel instructions that access shared memory at that moment. An instruction is identified
+     * by its {@link Trace#instructionNumber}. With one CPU, an atomic section cannot be preempted, so all accesses in
+     * the section get the delay of its first access.
      */
     private NavigableMap<Integer, List<Integer>> accessesByDelay() {
         NavigableMap<Integer, Integer> lagByTime = lagOfRealRun();
@@ -126,7 +136,7 @@ public final class PreemptionPointFinder {
         for (Footprint.Touch access : recordedRun.footprint().touches()) {
             Map.Entry<Integer, Integer> lag = lagByTime.floorEntry(access.time());
             if (lag == null) {
-                // The time of this access is unknown. It was recorded as -1, and the map begins at 0.
+                // Only an access of unknown time has no lag: Footprint.NO_TIME is -1, and lagByTime begins at 0.
                 continue;
             }
             int realTime = access.time() + lag.getValue();
@@ -163,7 +173,7 @@ public final class PreemptionPointFinder {
         return lagByTime;
     }
 
-    /** When a landmark was reached. {@link Trace.Point} calls this a delay, but it is not corrected for the latency. */
+    /** The time of a landmark. Despite its name, {@link Trace.Point#delay} is a time: no latency is subtracted. */
     private static int timeOf(Trace.Point point) {
         return point.delay();
     }

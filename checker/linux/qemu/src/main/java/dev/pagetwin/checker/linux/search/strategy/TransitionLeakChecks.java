@@ -9,25 +9,28 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Creates the jobs that repeat earlier tests with a check for kernel memory leaks, a {@link LeakCheck}. Such a test is
- * a <em>transition</em>: one call in one state of memory. Transitions with an injected failure are left out, and so are
- * those whose effect was not checked.
+ * Creates {@link LeakCheck} jobs, which run already tested transitions again to look for kernel memory leaks. A
+ * <em>transition</em> is one call in one state of memory. It is left out if it has an injected failure, or if its call
+ * did not run the patch.
+ *
+ * <p>A {@link Source} supplies the search with jobs. This one can be {@link #limited} in how much work it does.
  */
 final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;
 
-    /** A limited source may do one unit of work for every this many units that the tests of transitions have done. */
-    private static final int TEST_WORK_PER_LEAK_WORK = 5;
+    /** If the work is limited, the tests of transitions must spend this many steps for each step of leak checks. */
+    private static final int TEST_STEPS_PER_LEAK_STEP = 5;
 
     private final TransitionPlanner planner;
     private final boolean isLimited;
     private final CorpusQueue queue;
-    /** The work of this source's finished jobs, in the same unit as {@code planner.spentSteps()}. */
-    private long spent;
+    /** The work of the finished leak checks, in steps. A step is the cost of an average call. */
+    private long spentSteps;
 
     private TransitionLeakChecks(TransitionPlanner planner, boolean isLimited) {
         this.planner = planner;
         this.isLimited = isLimited;
+        // The corpus holds the tested transitions. The queue hands out each suitable one once.
         this.queue = CorpusQueue.once(
                 planner.corpus(), transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked());
     }
@@ -46,11 +49,11 @@ final class TransitionLeakChecks implements Source {
 
     @Override
     public @Nullable Job next() {
-        if (isLimited && spent * TEST_WORK_PER_LEAK_WORK > planner.spentSteps()) {
+        if (isLimited && spentSteps * TEST_STEPS_PER_LEAK_STEP > planner.spentSteps()) {
             return null;
         }
-        // All transitions of a job use the same swap device. The first use of a device looks like a leak, and ruling
-        // that out is costly.
+        // Take transitions that agree in the property "swap", their swap device. The first use of each device looks
+        // like a leak, which is costly to rule out, so a job uses only one device.
         return LeakCheck.of(
                 queue.nextWithSameValueOf(TRANSITIONS_PER_JOB, "swap"),
                 planner.corpus().kernels().features());
@@ -58,7 +61,8 @@ final class TransitionLeakChecks implements Source {
 
     @Override
     public void learn(Job job, JobResult result) {
-        spent += result.steps();
+        // Only the cost of the job matters here, for the limit.
+        spentSteps += result.steps();
     }
 
     @Override

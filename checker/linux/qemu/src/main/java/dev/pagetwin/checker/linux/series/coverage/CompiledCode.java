@@ -12,8 +12,9 @@ import java.util.function.Predicate;
  * Tells which lines of the patched kernel's source were compiled, and which instructions they gave. The answers come
  * from the kernel's line table, and from the {@code #if} directives around each line.
  *
- * <p>Instructions are returned as a {@link Probe}: the source counts as run if one of the probe's instructions has run.
- * A {@link Unit} is a piece of source, such as a statement, a definition or the head of a branch.
+ * <p>A {@link Probe} is a set of instructions that stands for some source code. For coverage, that code counts as run
+ * if any of the instructions has run. A {@link Unit} is a piece of source, such as a statement, a definition or the
+ * head of a branch.
  */
 final class CompiledCode {
     private final LineTable table;
@@ -41,7 +42,7 @@ final class CompiledCode {
         return Probe.union(table.paths().stream().filter(paths).map(path -> probeOfLines(path, 1, Integer.MAX_VALUE)));
     }
 
-    /** Whether the compiler may have seen a line. */
+    /** Whether a line's file was compiled, and no {@code #if} is known to have left the line out. */
     boolean isCompiled(SourceFile file, int line) {
         return tree.compiledPaths().contains(file.path()) && !isLeftOut(file, line);
     }
@@ -56,14 +57,17 @@ final class CompiledCode {
         return conditionals(file).probeOfLeftOutLine(line);
     }
 
-    /** Whether a line is certainly compiled if a unit is compiled. False if an {@code #if} could drop only the line. */
+    /**
+     * Assuming that {@code compiledUnit} was compiled, tells whether {@code line} must have been compiled too. False if
+     * an {@code #if} could leave out the line and keep the unit.
+     */
     boolean isCompiledWhenever(SourceFile file, Unit compiledUnit, int line) {
         return conditionals(file).isCompiledWhenever(line, compiledUnit.first());
     }
 
     /**
-     * Returns the instructions of a unit, as evidence that a nearby line without instructions has run. The result is
-     * {@link Probe#NOTHING_TO_RUN} if the unit is no such evidence. That is so in two cases:
+     * Lets a nearby unit stand in for a line that has no instructions: the line counts as run if the unit has run.
+     * Returns the unit's instructions, or the empty probe {@link Probe#NOTHING_TO_RUN} in these two cases:
      *
      * <ul>
      *   <li>The unit is an empty statement, or is neither a statement nor the head of a branch or loop.
@@ -75,6 +79,7 @@ final class CompiledCode {
         if (isCode && isCompiledWhenever(file, unit, line)) {
             return probeOfLines(file.path(), unit.first(), unit.last());
         }
+        // This unit cannot show whether the line has run.
         return Probe.NOTHING_TO_RUN;
     }
 
@@ -84,8 +89,10 @@ final class CompiledCode {
      */
     boolean isAmbiguousDefinition(SourceFile file, Unit unit) {
         for (Unit other : file.units()) {
-            boolean mayDefineName = other.name().equals(unit.name()) && !isLeftOut(file, other.first());
-            if (mayDefineName && !isCompiledWhenever(file, other, unit.first())) {
+            boolean mayDefineSameName = other.name().equals(unit.name()) && !isLeftOut(file, other.first());
+            // Ambiguous if the other definition could be compiled without this one. The loop also visits this unit
+            // itself, which never meets that condition.
+            if (mayDefineSameName && !isCompiledWhenever(file, other, unit.first())) {
                 return true;
             }
         }

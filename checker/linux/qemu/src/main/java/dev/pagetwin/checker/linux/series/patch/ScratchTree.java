@@ -65,7 +65,8 @@ final class ScratchTree {
      * Applies a diff. Returns the new state of each file that the diff names, by its path: its content, or that it is
      * deleted.
      *
-     * @throws BadInput if a path leaves the tree, or if the diff does not apply. The message has one line for each failed hunk
+     * @throws BadInput if a path leaves the tree, or if the diff does not apply. The message has one line for each
+     *     failed hunk
      */
     Map<String, Overlay.Entry> apply(Diff diff) throws IOException {
         Set<Path> pathsOfDiff = checkedPaths(diff);

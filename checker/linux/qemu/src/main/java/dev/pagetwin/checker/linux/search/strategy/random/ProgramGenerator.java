@@ -2,12 +2,14 @@ package dev.pagetwin.checker.linux.search.strategy.random;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 
 /**
- * Builds one random program that the specification defines and the kernel supports.
+ * Builds one random test program. The program has only calls that the kernel supports, and whose effect the
+ * specification defines.
  *
  * <ol>
  *   <li>It draws a {@link ProgramShape}, the choices that hold for the whole program, and a weight for each type of
@@ -21,19 +23,25 @@ import java.util.List;
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();
 
-    /** Many drawn calls are undefined and get dropped. The generator gives up after this many draws per wanted call. */
+    /**
+     * A drawn call is dropped if the specification does not define its effect, which is common. The generator gives up
+     * after this many draws per wanted call.
+     */
     private static final int ATTEMPTS_PER_CALL = 20;
 
     private ProgramGenerator() {}
 
     /**
-     * Continues a program with about {@code count} calls, and then reads its pages back.
+     * Returns {@code start} followed by about {@code count} random calls, and by calls that read the used pages back.
      *
-     * @param favoured the types of call that get more weight
+     * @param favoured the types of call to draw more often
+     * @param kernel what the kernel under test supports
+     * @param dice the source of random numbers
      */
     static Program continueRandomly(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
         ProgramShape shape = ProgramShape.draw(start, dice);
         int[] weightsByType = shape.drawCallWeights(start.setup(), favoured, kernel, dice);
+        // The draft is the program so far. It is empty until beginWith() copies the calls of start into it.
         ProgramDraft draft = new ProgramDraft(start.setup(), shape, kernel, dice);
         draft.beginWith(start);
 
@@ -41,7 +49,8 @@ final class ProgramGenerator {
         int wantedCallCount = draft.callCount() + count;
         for (int attempt = 0; attempt < ATTEMPTS_PER_CALL * count && draft.callCount() < wantedCallCount; attempt++) {
             CallType type = TYPES[dice.weighted(weightsByType)];
-            preparer.addWithPreparation(draft.callGenerator().near(type, draft.lastRange()));
+            Call callNearPrevious = draft.callGenerator().near(type, draft.lastRange());
+            preparer.addWithPreparation(callNearPrevious);
         }
         return new ProgramEnding(draft, shape, dice).finish();
     }
