@@ -31,6 +31,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FailureAdviceTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
@@ -72,6 +74,23 @@ class FailureAdviceTest {
         assertThat(String.join("\n", FailureAdvice.nextStepLines(cex, bug.design(), bug.file())))
                 .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
                 .doesNotContain("to keep it");
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @ValueSource(strings = {"\"caf\\u00e9\"", "\"two  spaces\\tand a tab \"", "\"long \".repeat(60)"})
+    void theLineThatThrewIsFoundIfAFileCannotRecordTheMessage(String message, @TempDir Path temp) throws Exception {
+        String design = """
+                package example;
+                public class Throws extends dev.pagetwin.impl.arch.mte.MteSwapTags {
+                    @Override public void zapPte(int mm, int va, long oldPte) { throw new IllegalStateException(%s); }
+                }
+                """.formatted(message);
+        CompiledDesigns.compile(temp, Map.of("Throws", design));
+        Design throwing = UserDesign.load("example.Throws", List.of(temp));
+        Counterexample cex = CompiledDesigns.run(throwing, Compare.REFINEMENT, "mmap; fault; munmap; zap");
+        assertThat(FailureAdvice.placesToLookAt(cex, RecordedRun.of(cex, throwing), throwing))
+                .containsExactly("thrown at Throws.java:3, in zapPte");
     }
 
     @Test

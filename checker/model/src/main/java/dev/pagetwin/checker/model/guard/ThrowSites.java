@@ -27,11 +27,17 @@ public final class ThrowSites {
     /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
+    /** A counterexample keeps at least this many characters of an exception's text. */
+    private static final int RECORDED_CHARACTERS = 100;
+
     /**
      * Where each exception was last thrown. The key is its {@link ExceptionText#stableText}, a text that is the same
      * with and without JIT compilation.
      */
     private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
+
+    /** The same sites, by the {@link #recordedStart} of the text. */
+    private static final Map<String, ThrowSite> LAST_SITES_BY_START = new ConcurrentHashMap<>();
 
     /**
      * Where an exception was thrown.
@@ -58,19 +64,42 @@ public final class ThrowSites {
         if (site != null) {
             // A test's result has one of two texts. It is "NullPointerException" if an ordinary step has thrown, but
             // "aborted by NullPointerException" if the progress check has. Both must lead to the site.
-            LAST_SITES.put(ExceptionText.stableText(e), site);
-            LAST_SITES.put(ExceptionText.ABORTED_BY + ExceptionText.stableText(e), site);
+            String text = ExceptionText.stableText(e);
+            for (String key : List.of(text, ExceptionText.ABORTED_BY + text)) {
+                LAST_SITES.put(key, site);
+                LAST_SITES_BY_START.put(recordedStart(key), site);
+            }
         }
     }
 
-    /** Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. */
+    /**
+     * Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. The
+     * text may also be as a counterexample records it.
+     */
     public static @Nullable ThrowSite findByText(String text) {
-        return LAST_SITES.get(text);
+        ThrowSite site = LAST_SITES.get(text);
+        if (site != null) {
+            return site;
+        }
+        ThrowSite similar = LAST_SITES_BY_START.get(recordedStart(text));
+        // Keep the recorded text as the message, since the original would not fit in the counterexample's title.
+        return similar == null ? null : new ThrowSite(similar.location, text, similar.inDesign, similar.isEndlessLoop);
+    }
+
+    /**
+     * The part of a text that is the same before and after a counterexample records it. A counterexample has "?" for
+     * all but printable ASCII, has no runs of spaces, and cuts a long text.
+     */
+    private static String recordedStart(String text) {
+        String plain =
+                text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+        return plain.substring(0, Math.min(plain.length(), RECORDED_CHARACTERS));
     }
 
     /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
     public static void forgetAll() {
         LAST_SITES.clear();
+        LAST_SITES_BY_START.clear();
     }
 
     // ---- asking who has thrown, and where
