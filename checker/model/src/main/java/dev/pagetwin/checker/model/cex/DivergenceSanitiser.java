@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.List;
@@ -41,8 +42,7 @@ public final class DivergenceSanitiser {
      * texts almost certainly still differ.
      */
     private static String sanitiseColumn(String text, int maxLength) {
-        String ascii =
-                text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+        String ascii = ExceptionText.toPlainAscii(text);
         String whole = ascii.isEmpty() ? "empty" : ascii;
         if (CexTextRules.isColumn(whole, maxLength)) {
             return whole;

@@ -35,6 +35,11 @@ public final class ExceptionText {
         return name.chars().allMatch(c -> c < 128) ? name : "";
     }
 
+    /** Replaces each character that is not printable ASCII by "?", and each run of spaces by one. Strips both ends. */
+    public static String toPlainAscii(String text) {
+        return text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+    }
+
     static String typeAndMessage(Throwable e) {
         return e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + firstLineOfMessage(e));
     }

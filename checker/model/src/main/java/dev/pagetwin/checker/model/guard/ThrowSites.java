@@ -87,12 +87,11 @@ public final class ThrowSites {
     }
 
     /**
-     * The part of a text that is the same before and after a counterexample records it. A counterexample has "?" for
-     * all but printable ASCII, has no runs of spaces, and cuts a long text.
+     * The part of a text that is the same before and after a counterexample records it. A counterexample has only plain
+     * ASCII, and cuts a long text.
      */
     private static String recordedStart(String text) {
-        String plain =
-                text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+        String plain = ExceptionText.toPlainAscii(text);
         return plain.substring(0, Math.min(plain.length(), RECORDED_CHARACTERS));
     }
 
