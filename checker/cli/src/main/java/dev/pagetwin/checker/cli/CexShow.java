@@ -49,14 +49,15 @@ final class CexShow {
             CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLargeToExport(cex));
         }
         RecordedRun recording = replay();
+        Counterexample replayed = cex.withThrowSiteOf(recording.divergence());
         output.writeIfRequested(
                 output.html(),
-                () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
+                () -> CexPage.ofFailure(replayed, recording, design, replayCommand).html());
         output.writeIfRequested(output.itf(), () -> Json.text(Itf.of(cex, withAllStates(recording))) + "\n");
         if (output.json()) {
             output.command().printJson(CexJson.of(cex));
         } else if (!output.writesFiles()) {
-            printText(recording);
+            printText(replayed, recording);
         }
     }
 
@@ -84,13 +85,13 @@ final class CexShow {
                 .withDivergence(cex.divergence());
     }
 
-    private void printText(RecordedRun recording) {
+    private void printText(Counterexample replayed, RecordedRun recording) {
         Command command = output.command();
         if (command.isQuiet()) {
-            command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(cex)));
+            command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(replayed)));
             return;
         }
-        command.print(CexText.lines(cex, recording, command.colours()));
+        command.print(CexText.lines(replayed, recording, command.colours()));
         if (design == null) {
             command.out().println();
             command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.design.report;
 
+import dev.pagetwin.checker.model.guard.ThrowSite;
+import dev.pagetwin.checker.model.guard.ThrowSites;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.design.UserDesign;
@@ -109,15 +113,22 @@ class FailureAdviceTest {
         assertThat(FailureAdvice.placesToLookAt(cex, recording, throwing))
                 .containsExactly("thrown at Throws.java:3, in zapPte");
 
-        // As if core mm had thrown the same, on a value that a hook returned.
+        // Another run throws the same exception in core mm, on a value that a hook returned.
         Throwable inCoreMm = new ArrayIndexOutOfBoundsException();
         inCoreMm.setStackTrace(
                 new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)
                 });
-        CaughtExceptions.findRealFailure(inCoreMm);
-        assertThat(String.join("\n", FailureAdvice.placesToLookAt(cex, recording, throwing)))
+        ThrowSite siteInCoreMm = ThrowSites.find(CaughtExceptions.findRealFailure(inCoreMm));
+        Divergence first = cex.divergence();
+        Difference exception = first.differences().get(0).withThrowSite(siteInCoreMm);
+        Counterexample other =
+                cex.withThrowSiteOf(new Divergence(first.failure(), first.step(), List.of(exception), first.broken()));
+        assertThat(String.join("\n", FailureAdvice.placesToLookAt(other, recording, throwing)))
                 .contains("also check what its hooks return")
                 .doesNotContain("Zap.java");
+        assertThat(FailureAdvice.placesToLookAt(cex, recording, throwing))
+                .as("the first run keeps its own line")
+                .containsExactly("thrown at Throws.java:3, in zapPte");
     }
 
     @Test

@@ -252,6 +252,19 @@ public record Counterexample(
     }
 
     /**
+     * A file does not record the source line that has thrown an exception. Returns a copy that has this line from a
+     * replay, if the replay has failed in the same way.
+     *
+     * @param replayed the failure of the replay, or null if it has passed
+     */
+    public Counterexample withThrowSiteOf(@Nullable Divergence replayed) {
+        if (replayed == null || !DivergenceSanitiser.sanitise(replayed).equals(divergence)) {
+            return this;
+        }
+        return with(copy -> copy.divergence = replayed);
+    }
+
+    /**
      * A copy with the steps of another run, such as a shrunk run. The copy has no {@link Impact}, since the old impact
      * belongs to the old steps.
      *

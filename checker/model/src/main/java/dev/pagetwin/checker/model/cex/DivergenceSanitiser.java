@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.guard.ExceptionText;
+import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.List;
@@ -30,10 +30,16 @@ public final class DivergenceSanitiser {
         // or be cut off, so the brief form of the difference is used instead.
         Difference shown = difference.hidesAmongEqualTags() ? difference.brief() : difference;
         // Make each column fit the file format, so that a counterexample is the same before and after saving.
-        return new Difference(
+        Difference sanitised = new Difference(
                 sanitiseColumn(shown.path(), CexLimits.MAX_PATH_LENGTH),
                 sanitiseColumn(shown.spec(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH),
                 sanitiseColumn(shown.impl(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH));
+        ThrowSite site = shown.throwSite();
+        if (site != null && !sanitised.impl().equals(shown.impl())) {
+            // The exception's message was changed to fit the file. The original would not fit in the title either.
+            site = site.withMessage(sanitised.impl());
+        }
+        return sanitised.withThrowSite(site);
     }
 
     /**
@@ -42,7 +48,7 @@ public final class DivergenceSanitiser {
      * texts almost certainly still differ.
      */
     private static String sanitiseColumn(String text, int maxLength) {
-        String ascii = ExceptionText.toPlainAscii(text);
+        String ascii = text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
         String whole = ascii.isEmpty() ? "empty" : ascii;
         if (CexTextRules.isColumn(whole, maxLength)) {
             return whole;

@@ -46,10 +46,7 @@ public final class CaughtExceptions {
     private static boolean isHugeAllocation(OutOfMemoryError error) {
         // The JVM gives a stack trace only to the first few OutOfMemoryErrors. An error without a trace is blamed on
         // the code under test if that code has earlier thrown an error with the same text.
-        boolean hasNoStackTrace = error.getStackTrace().length == 0;
-        boolean isFromTestedCode = hasNoStackTrace
-                ? ThrowSites.findByText(ExceptionText.stableText(error)) != null
-                : ThrowSites.isThrownByTestedCode(error);
+        boolean isFromTestedCode = ThrowSites.find(error) != null;
         // The heap may only look full because of garbage.
         if (isFromTestedCode && !isHeapMostlyFree()) {
             System.gc();

@@ -7,9 +7,6 @@ package dev.pagetwin.checker.model.guard;
  * message. So the {@link #stableText} of such an exception is only its class name, which is the same in every run.
  */
 public final class ExceptionText {
-    /** Precedes the text of an exception that ends a progress check, the search for deadlocks and leaks. */
-    public static final String ABORTED_BY = "aborted by ";
-
     private ExceptionText() {}
 
     /** The exception's text for a counterexample file, independent of JIT state. */
@@ -33,11 +30,6 @@ public final class ExceptionText {
         }
         String name = e.getClass().getSimpleName();
         return name.chars().allMatch(c -> c < 128) ? name : "";
-    }
-
-    /** Replaces each character that is not printable ASCII by "?", and each run of spaces by one. Strips both ends. */
-    public static String toPlainAscii(String text) {
-        return text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
     }
 
     static String typeAndMessage(Throwable e) {

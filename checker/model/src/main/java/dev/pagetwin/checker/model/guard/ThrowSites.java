@@ -15,10 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds the source line at which an exception was thrown, in a user's <em>design</em> (the code under test) or in
  * pagetwin's reference implementation. A report shows that line, as in {@code MyTags.java:31, in swapRestore}.
  *
- * <p>A report is written when the exception itself is gone, and only its text is left in the test's result. So this
- * class also remembers the last known line for each text. That helps in a second way: once an exception such as a
- * {@code NullPointerException} is frequent, JIT-compiled code throws it without a stack trace. Its line is then still
- * known from an earlier throw.
+ * <p>The line normally comes from the exception's stack trace. But once an exception such as a {@code
+ * NullPointerException} is frequent, JIT-compiled code may throw it without a stack trace. For that case, this class
+ * remembers the line of the last such exception that had one.
  */
 public final class ThrowSites {
     /** A line that is on the stack at least this often is taken to be part of a recursion. */
@@ -27,78 +26,37 @@ public final class ThrowSites {
     /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
-    /** A counterexample keeps at least this many characters of an exception's text. */
-    private static final int RECORDED_CHARACTERS = 100;
-
     /**
-     * Where each exception was last thrown. The key is its {@link ExceptionText#stableText}, a text that is the same
-     * with and without JIT compilation.
+     * Where each exception was last thrown with a stack trace. The key is its {@link ExceptionText#stableText}, which
+     * is the same with and without a stack trace.
      */
     private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
 
-    /** The same sites, by the {@link #recordedStart} of the text. */
-    private static final Map<String, ThrowSite> LAST_SITES_BY_START = new ConcurrentHashMap<>();
-
-    /**
-     * Where an exception was thrown.
-     *
-     * @param location the file and line. The method is named too, unless {@code isEndlessLoop}
-     * @param inDesign whether the line is in a user's design
-     * @param isEndlessLoop whether the design was aborted by a {@link HangDetector.Hang}, as for running too long
-     */
-    public record ThrowSite(String location, String message, boolean inDesign, boolean isEndlessLoop) {
-        /** The location and the message, in one line. */
-        public String text() {
-            return location + ": " + message;
-        }
-    }
-
     private ThrowSites() {}
 
-    // ---- remembering sites for a later report
+    // ---- finding the site
 
-    /** Remembers where an exception was thrown, for {@link #findByText}. */
-    static void remember(Throwable e) {
+    /** Where the code under test has thrown an exception; null if other code has, or if the line is not known. */
+    public static @Nullable ThrowSite find(Throwable e) {
+        if (e.getStackTrace().length == 0) {
+            return LAST_SITES.get(ExceptionText.stableText(e));
+        }
         ThrowSite inDesign = siteInDesign(e);
-        ThrowSite site = inDesign != null ? inDesign : siteInImplementation(e);
-        if (site != null) {
-            // A test's result has one of two texts. It is "NullPointerException" if an ordinary step has thrown, but
-            // "aborted by NullPointerException" if the progress check has. Both must lead to the site.
-            String text = ExceptionText.stableText(e);
-            for (String key : List.of(text, ExceptionText.ABORTED_BY + text)) {
-                LAST_SITES.put(key, site);
-                LAST_SITES_BY_START.put(recordedStart(key), site);
-            }
-        }
+        return inDesign != null ? inDesign : siteInImplementation(e);
     }
 
-    /**
-     * Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. The
-     * text may also be as a counterexample records it.
-     */
-    public static @Nullable ThrowSite findByText(String text) {
-        ThrowSite site = LAST_SITES.get(text);
+    /** Remembers where an exception was thrown, if the JVM may later throw the same one without a stack trace. */
+    static void remember(Throwable e) {
+        boolean mayLoseStackTrace = ExceptionText.isThrownByJvm(e) || e instanceof OutOfMemoryError;
+        ThrowSite site = mayLoseStackTrace ? find(e) : null;
         if (site != null) {
-            return site;
+            LAST_SITES.put(ExceptionText.stableText(e), site);
         }
-        ThrowSite similar = LAST_SITES_BY_START.get(recordedStart(text));
-        // Keep the recorded text as the message, since the original would not fit in the counterexample's title.
-        return similar == null ? null : new ThrowSite(similar.location, text, similar.inDesign, similar.isEndlessLoop);
-    }
-
-    /**
-     * The part of a text that is the same before and after a counterexample records it. A counterexample has only plain
-     * ASCII, and cuts a long text.
-     */
-    private static String recordedStart(String text) {
-        String plain = ExceptionText.toPlainAscii(text);
-        return plain.substring(0, Math.min(plain.length(), RECORDED_CHARACTERS));
     }
 
     /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
     public static void forgetAll() {
         LAST_SITES.clear();
-        LAST_SITES_BY_START.clear();
     }
 
     // ---- asking who has thrown, and where
@@ -119,11 +77,6 @@ public final class ThrowSites {
         // An exception in a static initializer arrives wrapped in a LinkageError.
         Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
         return designFrame(origin) == null && siteInImplementation(origin) != null;
-    }
-
-    /** Whether a user's design is on the exception's stack, or the reference implementation has thrown it. */
-    static boolean isThrownByTestedCode(Throwable e) {
-        return designFrame(e) != null || isThrownByImplementation(e);
     }
 
     /** The file and line of the design that this thread is executing. */

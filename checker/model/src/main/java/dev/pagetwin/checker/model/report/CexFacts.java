@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
@@ -33,7 +32,7 @@ public final class CexFacts {
      */
     public static List<Difference> differencesToList(Divergence divergence) {
         // If the step has thrown, the exception is the first difference.
-        boolean hasKnownThrowSite = CrashPlace.describeThrowSite(divergence) != null;
+        boolean hasKnownThrowSite = divergence.throwSite() != null;
         return divergence.differences().stream()
                 .skip(hasKnownThrowSite ? 1 : 0)
                 .filter(difference -> !difference.isResult())

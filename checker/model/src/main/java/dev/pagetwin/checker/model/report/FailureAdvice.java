@@ -4,8 +4,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.model.guard.ThrowSites;
-import dev.pagetwin.checker.model.twin.CrashPlace;
+import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
@@ -81,7 +80,8 @@ public final class FailureAdvice {
 
     /** The places in the design's hooks, which are found from the recorded calls of those hooks. */
     private static List<String> placesInHooks(Divergence failure, RecordedRun recording, Design design) {
-        if (CrashPlace.isInDesign(failure)) {
+        ThrowSite site = failure.throwSite();
+        if (site != null && site.inDesign()) {
             return thrownAt(failure);
         }
         List<String> lines = new ArrayList<>();
@@ -123,11 +123,11 @@ public final class FailureAdvice {
 
     /** A line that says where the run has thrown, or was stopped in an endless loop. Empty if no place is known. */
     private static List<String> thrownAt(Divergence divergence) {
-        ThrowSites.ThrowSite place = CrashPlace.findThrowSite(divergence);
-        if (place == null) {
+        ThrowSite site = divergence.throwSite();
+        if (site == null) {
             return List.of();
         }
-        return List.of((place.isEndlessLoop() ? "stopped at " : "thrown at ") + place.location());
+        return List.of((site.isEndlessLoop() ? "stopped at " : "thrown at ") + site.location());
     }
 
     /**

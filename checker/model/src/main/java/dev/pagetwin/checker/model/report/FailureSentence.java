@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.harm.Harm;
@@ -60,7 +60,7 @@ public final class FailureSentence {
             return read.sentence();
         }
         Counterexample.Impact effectOnProgram = cex.impact();
-        boolean hasThrown = CrashPlace.describeThrowSite(failure) != null;
+        boolean hasThrown = failure.throwSite() != null;
         if (effectOnProgram != null && !hasThrown) {
             return describeEffect(effectOnProgram);
         }
@@ -209,7 +209,8 @@ public final class FailureSentence {
     }
 
     /** The exception and its source line if they are known, or else the description that the difference holds. */
-    private String describeProblem(Difference difference) {
-        return Objects.requireNonNullElse(CrashPlace.describeThrowSite(failure), difference.impl());
+    private static String describeProblem(Difference difference) {
+        ThrowSite site = difference.throwSite();
+        return site == null ? difference.impl() : site.text();
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.ThrowSite;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import java.util.Collections;
@@ -28,6 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     not begin with a class name
  * @param showsForeignValue whether a page holds data or tags that the program did not store, whether or not a step has
  *     read them. A wrong 0 does not count
+ * @param throwSite for an exception, the line that has thrown it. Null if that is not known, as for a difference that
+ *     was read from a file
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Difference(
@@ -36,7 +40,8 @@ public record Difference(
         String impl,
         Set<String> implSymbols,
         String exceptionType,
-        boolean showsForeignValue) {
+        boolean showsForeignValue,
+        @Nullable ThrowSite throwSite) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
     private static final String HEX_NUMBER = "[0-9a-f]+";
@@ -70,7 +75,8 @@ public record Difference(
                 impl,
                 ObjectSymbols.in(impl),
                 readExceptionType(impl),
-                isForeignValue(place, withoutRemark(spec), withoutRemark(impl)));
+                isForeignValue(place, withoutRemark(spec), withoutRemark(impl)),
+ /* throwSite= */ null);
     }
 
     private static String readExceptionType(String value) {
@@ -87,7 +93,7 @@ public record Difference(
     /** A difference that is no crash. */
     static Difference of(StatePath place, String spec, String impl, Set<String> implSymbols) {
         return new Difference(
-                place, spec, impl, implSymbols, /* exceptionType= */ "", isForeignValue(place, spec, impl));
+                place, spec, impl, implSymbols, /* exceptionType= */ "", isForeignValue(place, spec, impl), /* throwSite= */ null);
     }
 
     /** A difference whose {@code impl} has free text of the code under test, which is searched for symbols. */
@@ -104,18 +110,24 @@ public record Difference(
                 text,
                 ObjectSymbols.in(text),
                 ExceptionText.stableType(e),
-                /* showsForeignValue= */ false);
+                /* showsForeignValue= */ false, ThrowSites.find(e));
     }
 
     /** Returns a copy whose path has one more part in front, which has the given label. */
     Difference prefixedWith(String label) {
-        return new Difference(place.prefixedWith(label), spec, impl, implSymbols, exceptionType, showsForeignValue);
+        return new Difference(place.prefixedWith(label), spec, impl, implSymbols, exceptionType, showsForeignValue, throwSite);
     }
 
     /** Returns a copy whose values end in these remarks. */
     Difference withRemarks(String onSpec, String onImpl) {
         return new Difference(
-                place, spec + " " + onSpec, impl + " " + onImpl, implSymbols, exceptionType, showsForeignValue);
+                place, spec + " " + onSpec, impl + " " + onImpl, implSymbols, exceptionType, showsForeignValue, throwSite);
+    }
+
+    /** Returns a copy with this {@link #throwSite}. */
+    @API(status = API.Status.INTERNAL)
+    public Difference withThrowSite(@Nullable ThrowSite site) {
+        return new Difference(place, spec, impl, implSymbols, exceptionType, showsForeignValue, site);
     }
 
     // ---- queries

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.ThrowSite;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.impl.RepError;
 import java.util.ArrayList;
@@ -57,6 +59,11 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             }
         }
         return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);
+    }
+
+    /** The line that has thrown the exception which ended the run; null if nothing was thrown, or it is not known. */
+    public @Nullable ThrowSite throwSite() {
+        return differences.isEmpty() ? null : differences.get(0).throwSite();
     }
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
@@ -122,12 +129,12 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
      */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
-        String crashPlace = CrashPlace.describeThrowSite(this);
+        ThrowSite site = throwSite();
         String detail;
         if (first == null) {
             detail = "";
         } else if (failure == FailureClass.CRASH) {
-            detail = ": " + (crashPlace == null ? first.impl() : crashPlace);
+            detail = ": " + (site == null ? first.impl() : site.text());
         } else {
             detail = ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
         }

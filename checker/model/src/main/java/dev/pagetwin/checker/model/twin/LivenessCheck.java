@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.steps.ReachedState;
@@ -197,10 +198,12 @@ public final class LivenessCheck<S extends Object> {
      */
     private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
         StatePath subject = StatePath.named(appendSteps("next steps", stepsTaken));
-        String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
+        Throwable failure = CaughtExceptions.findRealFailure(e);
+        String outcome = "aborted by " + ExceptionText.stableText(failure);
+        Difference difference = Difference.ofMessage(subject, /* spec= */ "completed", /* impl= */ outcome);
         return new Stall(
                 broken,
-                Difference.ofMessage(subject, /* spec= */ "completed", /* impl= */ outcome),
+                difference.withThrowSite(ThrowSites.find(failure)),
                 /* isProven= */ true,
                 stepsOfLastAttempt.get());
     }

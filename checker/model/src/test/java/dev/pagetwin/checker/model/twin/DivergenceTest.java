@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -46,6 +47,19 @@ class DivergenceTest {
             assertThat(fresh.exceptionType()).isEqualTo(readBack(fresh).exceptionType());
             assertSameFieldsAfterReading(fresh);
         }
+    }
+
+    @Test
+    void aCrashWithoutAStackTraceGetsTheLineOfTheLastOneThatHadIt() {
+        Throwable withTrace = new ArrayStoreException("first");
+        withTrace.setStackTrace(
+                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 7)});
+        CaughtExceptions.findRealFailure(withTrace);
+
+        Throwable fromCompiledCode = new ArrayStoreException();
+        fromCompiledCode.setStackTrace(new StackTraceElement[0]);
+        assertThat(Divergence.ofException(1, fromCompiledCode, List.of()).summary())
+                .startsWith("crashes at step 1: Zap.java:7, in zap");
     }
 
     private static void assertSameFieldsAfterReading(Difference fresh) {
