@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -205,6 +206,12 @@ public final class UserDesign implements Design {
         return new UserProbe(this);
     }
 
+    /** Says what the runs have left untested in the user's class. */
+    @Override
+    public DesignScope scope() {
+        return new UserScope(traits, inspector);
+    }
+
     @Override
     public String name() {
         return booter.designName();
@@ -270,47 +277,6 @@ public final class UserDesign implements Design {
     @Override
     public boolean triesLocks() {
         return traits.triesLocks();
-    }
-
-    /** The names of the design's {@code @Sometimes} methods: conditions that its author expects a run to reach. */
-    @Override
-    public List<String> conditionsToReach() {
-        return inspector.conditionsToReach();
-    }
-
-    /** The notes to print with a PASS, such as where leaks were looked for. */
-    @Override
-    public List<String> notes() {
-        return inspector.notes();
-    }
-
-    /** The remarks that the report of a PASS prints under "not tested". They do not change the verdict. */
-    @Override
-    public List<String> minorUntestedParts() {
-        return inspector.minorUntestedParts();
-    }
-
-    /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */
-    @Override
-    public List<String> untestedParts() {
-        List<String> untested = new ArrayList<>(inspector.untestedParts());
-        // A design that "scrubs" zeroes the tags of every page that the kernel zeroes.
-        if (traits.scrubs() && managesTagStorage()) {
-            untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
-        }
-        return untested;
-    }
-
-    /** Advice on how to get the {@link #untestedParts} tested. */
-    @Override
-    public List<String> adviceForUntestedParts() {
-        return inspector.adviceForUntestedParts();
-    }
-
-    /** The leaks that have already shown up while the design was loaded and tried out. */
-    @Override
-    public List<String> knownBugs() {
-        return inspector.knownLeaks();
     }
 
     /**

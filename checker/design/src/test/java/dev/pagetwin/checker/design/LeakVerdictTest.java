@@ -41,7 +41,7 @@ class LeakVerdictTest {
         Design design = design(name);
         assertThat(search(design)).isNull();
         assertThat(DesignCoverage.untestedByFullSearch(design)).isEmpty();
-        assertThat(design.adviceForUntestedParts()).isEmpty();
+        assertThat(design.scope().adviceForUntestedParts()).isEmpty();
     }
 
     static List<Class<? extends DesignHooks>> suiteDesigns() {
@@ -97,22 +97,22 @@ class LeakVerdictTest {
     @Test
     void aFieldThatOnlyARarePathFillsIsNamedOnceARunHasFilledIt() throws Exception {
         Design design = design("LeaksOnErrorPath");
-        assertThat(design.untestedParts()).isEmpty();
+        assertThat(design.scope().untestedParts()).isEmpty();
 
         assertThat(search(design)).isNull();
 
-        assertThat(design.untestedParts()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
+        assertThat(design.scope().untestedParts()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
     }
 
     @Test
     void aPassSaysThatItReliesOnTheDesignsOwnCheck() throws Exception {
-        assertThat(design("CheckedSlab").minorUntestedParts())
+        assertThat(design("CheckedSlab").scope().minorUntestedParts())
                 .containsExactly("leaks in slab, taken that the design's leakedTags misses");
     }
 
     @Test
     void aDesignThatRefusesTheWorkloadIsNotJudged() throws Exception {
-        assertThat(design("RefusesLargeDevices").untestedParts())
+        assertThat(design("RefusesLargeDevices").scope().untestedParts())
                 .singleElement()
                 .asString()
                 .contains("refuses to save the first page");
@@ -128,7 +128,7 @@ class LeakVerdictTest {
 
     @Test
     void scrubbingDoesNotExcuseTheHooksForTagStorage() throws Exception {
-        assertThat(design("ScrubsWithBlocks").untestedParts())
+        assertThat(design("ScrubsWithBlocks").scope().untestedParts())
                 .singleElement()
                 .asString()
                 .startsWith("the hooks for tag storage never run");

@@ -109,7 +109,7 @@ class UnkindMachineTest {
                         && !run.preset().name().startsWith("races-"));
 
         assertThat(firstFailure(shortRuns)).isEmpty();
-        assertThat(design.untestedParts()).isEmpty();
+        assertThat(design.scope().untestedParts()).isEmpty();
     }
 
     @ParameterizedTest

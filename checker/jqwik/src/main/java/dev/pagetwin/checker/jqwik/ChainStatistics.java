@@ -269,14 +269,14 @@ final class ChainStatistics {
     /** What the property has left out, followed by the parts of its designs that could not be checked. */
     private List<String> notTested() {
         List<String> items = new ArrayList<>(notTestedItems);
-        requirements.designs().forEach(copies -> items.addAll(copies.first().minorUntestedParts()));
+        requirements.designs().forEach(copies -> items.addAll(copies.first().scope().minorUntestedParts()));
         return items;
     }
 
     /** The details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
-        requirements.designs().forEach(copies -> lines.addAll(copies.first().notes()));
+        requirements.designs().forEach(copies -> lines.addAll(copies.first().scope().notes()));
         return lines;
     }
 }

@@ -146,7 +146,7 @@ final class CoverageRequirements {
     /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
     List<String> adviceOnUntestedCode() {
         List<String> lines = new ArrayList<>();
-        designs.values().forEach(copies -> lines.addAll(copies.first().adviceForUntestedParts()));
+        designs.values().forEach(copies -> lines.addAll(copies.first().scope().adviceForUntestedParts()));
         return lines;
     }
 
@@ -179,7 +179,7 @@ final class CoverageRequirements {
 
     /** The important parts of the design that no run has tested and, if required, its unreproduced known bugs. */
     private List<String> describeUntestedParts(Design design) {
-        return mustReproduceKnownBugs ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
+        return mustReproduceKnownBugs ? DesignCoverage.untestedByFullSearch(design) : design.scope().untestedParts();
     }
 
     private static List<String> missing(Collection<String> required, Collection<String> reached) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.model.design.AdiDesign;
@@ -350,38 +351,9 @@ public final class SourceDesign implements Design {
         return "linux replay";
     }
 
-    /** Lists the functions and lines that no run has reached so far, and the CPU features with which the code ran. */
     @Override
-    public List<String> notes() {
-        return coverage.report().fullNotes();
-    }
-
-    /** Short phrases that say what was not tested, for the summary of a PASS. */
-    @Override
-    public List<String> minorUntestedParts() {
-        return coverage.report().shortNotes();
-    }
-
-    /**
-     * Why the runs so far leave the patch untested; empty if all its changes count as tested.
-     *
-     * <p>If the base has failed too, this method first removes all failed runs from the coverage, for good. Such a
-     * failure is not blamed on the patch, but may hide a bug of the patch. So only passing runs count as a test.
-     */
-    @Override
-    public List<String> untestedParts() {
-        if (inheritedFailures == null || inheritedFailures.namesOfBaseFailures().isEmpty()) {
-            return coverage.report().untestedChanges();
-        }
-        coverage.keepOnlyPassingRuns();
-        List<String> reasons = new ArrayList<>(coverage.report().untestedChanges());
-        if (!reasons.isEmpty()) {
-            reasons.add("the runs that the base fails too do not count");
-        }
-        // In some tests the patched code failed, but the base had already failed at an earlier step. Those failures may
-        // or may not be the patch's fault, so list them too.
-        reasons.addAll(inheritedFailures.describeUndecidedFailures());
-        return reasons;
+    public DesignScope scope() {
+        return new SourceScope(coverage, inheritedFailures);
     }
 
     /** Explains why the steps {@code ops} fail: names the suspect C lines, and gives the result without the patch. */

@@ -119,8 +119,8 @@ class ErrorPathsInCTest {
                 "xa_unlock(&by_slot);",
                 "if (spin_trylock(&stats_lock)) spin_unlock(&stats_lock); xa_unlock(&by_slot);");
         assertThat(search(design)).isNull();
-        assertThat(design.untestedParts()).isEmpty();
-        assertThat(design.notes()).noneMatch(note -> note.contains("lines that never ran"));
+        assertThat(design.scope().untestedParts()).isEmpty();
+        assertThat(design.scope().notes()).noneMatch(note -> note.contains("lines that never ran"));
     }
 
     @Test
@@ -168,7 +168,7 @@ class ErrorPathsInCTest {
                     batched(2);""");
 
         assertThat(search(design)).isNull();
-        assertThat(design.minorUntestedParts())
+        assertThat(design.scope().minorUntestedParts())
                 .containsExactly(
                         "left to the harness: an expected WARN",
                         "never called: unused, mte_invalidate_tags_area and 1 more",
@@ -190,9 +190,9 @@ class ErrorPathsInCTest {
 
         assertThat(search(design)).isNull();
         if (isTested) {
-            assertThat(design.untestedParts()).isEmpty();
+            assertThat(design.scope().untestedParts()).isEmpty();
         } else {
-            assertThat(design.untestedParts()).singleElement().asString().contains("with a count above 1: twice");
+            assertThat(design.scope().untestedParts()).singleElement().asString().contains("with a count above 1: twice");
         }
     }
 
@@ -210,7 +210,7 @@ class ErrorPathsInCTest {
                 while (offset > 1000000);
                 xa_lock(&by_slot);""");
         assertThat(search(design)).isNull();
-        assertThat(design.untestedParts()).containsExactly("changed by the patch but never ran: store.c:43");
-        assertThat(design.notes()).contains("lines that never ran: store.c:40, store.c:43");
+        assertThat(design.scope().untestedParts()).containsExactly("changed by the patch but never ran: store.c:43");
+        assertThat(design.scope().notes()).contains("lines that never ran: store.c:40, store.c:43");
     }
 }

@@ -118,8 +118,8 @@ class HooksInCTest {
         SourceDesign design = compile(STORE + hooks);
 
         assertThat(search(design)).isNull();
-        assertThat(design.notes()).doesNotContain(Substitution.SAVE_BY_PAGE.explanation());
-        assertThat(design.notes().contains(Substitution.RESTORE_BY_PAGE.explanation()))
+        assertThat(design.scope().notes()).doesNotContain(Substitution.SAVE_BY_PAGE.explanation());
+        assertThat(design.scope().notes().contains(Substitution.RESTORE_BY_PAGE.explanation()))
                 .isEqualTo(hooks.contains(RESTORE_PAGE));
     }
 
@@ -139,7 +139,7 @@ class HooksInCTest {
         SourceDesign design = compile(STORE);
 
         assertThat(search(design)).isNull();
-        assertThat(design.minorUntestedParts()).contains("left to the harness: saving a folio page by page and 1 more");
+        assertThat(design.scope().minorUntestedParts()).contains("left to the harness: saving a folio page by page and 1 more");
     }
 
     @ParameterizedTest
@@ -210,14 +210,14 @@ class HooksInCTest {
                 void new_declared(void) { }
                 """));
         assertThat(search(design)).isNull();
-        assertThat(design.minorUntestedParts()).anyMatch(item -> item.contains("mine.h"));
+        assertThat(design.scope().minorUntestedParts()).anyMatch(item -> item.contains("mine.h"));
     }
 
     @Test
     void aFileThatIsBuiltInPartIsNamed() throws Exception {
         SourceDesign design = compile(STORE + "void other(void)\n{\n\tunknown_t value;\n}\n");
 
-        assertThat(design.minorUntestedParts())
+        assertThat(design.scope().minorUntestedParts())
                 .anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
     }
 }

@@ -130,10 +130,10 @@ class TablesInCTest {
         SourceDesign design = compile(Map.of());
         PageTables tables = tablesOf(design);
         tables.setAll(0, Ids.vpn(0), PteCodec.withCont(PRESENT), 1);
-        assertThat(design.minorUntestedParts()).noneMatch(item -> item.contains("harness"));
+        assertThat(design.scope().minorUntestedParts()).noneMatch(item -> item.contains("harness"));
 
         assertThat(tables.getAndClear(0, Ids.vpn(0))).isEqualTo(PteCodec.withCont(PRESENT));
-        assertThat(design.minorUntestedParts()).contains("left to the harness: TLB flushes");
+        assertThat(design.scope().minorUntestedParts()).contains("left to the harness: TLB flushes");
     }
 
     @Test
@@ -164,9 +164,9 @@ class TablesInCTest {
         tables.get(0, Ids.vpn(0));
 
         if (reason == null) {
-            assertThat(design.untestedParts()).isEmpty();
+            assertThat(design.scope().untestedParts()).isEmpty();
         } else {
-            assertThat(design.untestedParts()).anyMatch(line -> line.endsWith(reason));
+            assertThat(design.scope().untestedParts()).anyMatch(line -> line.endsWith(reason));
         }
     }
 

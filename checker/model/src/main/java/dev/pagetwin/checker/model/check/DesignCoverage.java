@@ -21,7 +21,7 @@ public final class DesignCoverage {
 
     /** The design's own sentences on what was checked in it. Empty if a failure has ended the check early. */
     public static List<String> notes(Design design, boolean failed) {
-        return failed ? List.of() : design.notes();
+        return failed ? List.of() : design.scope().notes();
     }
 
     /** A short note for each of these advisory hardware rules. Breaking such a rule is no failure, but needs review. */
@@ -43,7 +43,7 @@ public final class DesignCoverage {
 
     /** One INCONCLUSIVE result that lists the design's gaps, or an empty list if the design has no gaps. */
     public static List<TestResult> resultsForUntestedParts(Design design) {
-        List<String> untested = design.untestedParts();
+        List<String> untested = design.scope().untestedParts();
         if (untested.isEmpty()) {
             return List.of();
         }
@@ -55,8 +55,8 @@ public final class DesignCoverage {
      * known from inspecting the design's class counts as a gap, because the search should have found it.
      */
     public static List<String> untestedByFullSearch(Design design) {
-        List<String> untested = new ArrayList<>(design.untestedParts());
-        design.knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));
+        List<String> untested = new ArrayList<>(design.scope().untestedParts());
+        design.scope().knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));
         return untested;
     }
 
@@ -66,7 +66,7 @@ public final class DesignCoverage {
         for (int i = results.size() - 1; i >= 0; i--) {
             TestResult result = results.get(i);
             if (result.isInconclusive() && result.name().equals(RESULT_NAME)) {
-                results.set(i, result.withDetail(String.join("\n", design.adviceForUntestedParts())));
+                results.set(i, result.withDetail(String.join("\n", design.scope().adviceForUntestedParts())));
                 break;
             }
         }

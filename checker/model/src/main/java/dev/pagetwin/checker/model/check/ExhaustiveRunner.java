@@ -97,7 +97,7 @@ final class ExhaustiveRunner {
                 cex,
                 cexFileName,
                 notSearched,
-                check.design().untestedParts());
+                check.design().scope().untestedParts());
         RunResult result = new RunResult(
                 testResults(report, cex, writer),
                 verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),

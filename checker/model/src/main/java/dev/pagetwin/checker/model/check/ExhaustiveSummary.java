@@ -68,7 +68,7 @@ final class ExhaustiveSummary {
                 // This command runs a model, and never Linux's own code.
                 .add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
-                .add(Heading.NOT_TESTED, design.minorUntestedParts())
+                .add(Heading.NOT_TESTED, design.scope().minorUntestedParts())
                 .add(
                         Heading.NOT_TESTED,
                         DesignCoverage.skippedRunsLine(DesignPresets.skipReasons(plan.selectedPresets(), design)));

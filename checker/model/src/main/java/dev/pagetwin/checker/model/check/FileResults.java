@@ -76,8 +76,8 @@ public final class FileResults {
         skipReasons.forEach(reason -> scope.add(Heading.NOT_TESTED, "skipped: " + reason));
         List<String> notes = new ArrayList<>();
         for (Design design : designs) {
-            scope.add(Heading.NOT_TESTED, design.minorUntestedParts());
-            notes.addAll(design.notes());
+            scope.add(Heading.NOT_TESTED, design.scope().minorUntestedParts());
+            notes.addAll(design.scope().notes());
         }
         // If some lines do not fit, the summary refers the user to --json.
         List<String> summary = scope.linesAboveVerdict(conclusion, LINES_FOR_FILE_RESULT, "--json");

@@ -112,7 +112,7 @@ record RandomCheckReporter(
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         // After a search of all presets, a known bug that no run has reproduced also counts as untested.
         List<String> untested =
-                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
+                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.scope().untestedParts();
         return new CheckReport(
                 design.name(),
                 context.seed(),

@@ -52,7 +52,7 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
         // monitorsForReview() names the broken hardware rules that are no failure, but need review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
-                .add(Heading.NOT_TESTED, design.minorUntestedParts())
+                .add(Heading.NOT_TESTED, design.scope().minorUntestedParts())
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(skipReasons))
                 // The probe measures which parts of the design's own code have run.

@@ -106,6 +106,6 @@ public record ExplorationSettings(
 
     /** The names of the conditions that the design declares, each of which should hold in some state of the search. */
     public List<String> designConditions() {
-        return design == null ? List.of() : design.conditionsToReach();
+        return design == null ? List.of() : design.scope().conditionsToReach();
     }
 }

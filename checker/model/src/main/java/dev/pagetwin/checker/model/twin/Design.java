@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.impl.Kernel;
@@ -120,30 +121,9 @@ public interface Design {
 
     // ---- what decides the verdict, besides the steps
 
-    /** The names of the situations that, according to the design's author, the tests should reach at least once. */
-    default List<String> conditionsToReach() {
-        return List.of();
-    }
-
-    /**
-     * The important parts of the design that the run has not tested. If there are any, a run without a failure is
-     * INCONCLUSIVE instead of a PASS. Call this after the run.
-     */
-    default List<String> untestedParts() {
-        return List.of();
-    }
-
-    /** Lines of advice that show the author how to test the parts listed by {@link #untestedParts}. */
-    default List<String> adviceForUntestedParts() {
-        return List.of();
-    }
-
-    /**
-     * Bugs that were found by inspecting the design's class, without running it. If there are any, and a search of all
-     * presets finds no failure, the verdict is INCONCLUSIVE.
-     */
-    default List<String> knownBugs() {
-        return List.of();
+    /** What the runs so far have tested of the design, and what they have not. */
+    default DesignScope scope() {
+        return DesignScope.NO_REMARKS;
     }
 
     /**
@@ -166,19 +146,6 @@ public interface Design {
     }
 
     // ---- what a report says about the design
-
-    /** Sentences on what was and was not checked in this design, for --verbose and the JSON and HTML reports. */
-    default List<String> notes() {
-        return List.of();
-    }
-
-    /**
-     * Short phrases for the minor parts of the design that the run has not tested. A PASS lists them as "not tested".
-     * The important parts, which prevent a PASS, are the {@link #untestedParts}.
-     */
-    default List<String> minorUntestedParts() {
-        return List.of();
-    }
 
     /** Extra notes for a FAIL report, about the design's code that the failing steps have run. */
     default List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {

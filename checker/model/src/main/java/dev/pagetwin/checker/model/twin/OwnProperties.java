@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
@@ -21,7 +22,7 @@ public interface OwnProperties {
         return null;
     }
 
-    /** Whether each of {@link Design#conditionsToReach} holds now, by name and in that order. */
+    /** Whether each of {@link DesignScope#conditionsToReach} holds now, by name and in that order. */
     default Map<String, Boolean> conditionsReached(Machine machine) {
         return Map.of();
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -25,6 +26,6 @@ public interface RunObserver {
     /** A step has broken a monitor that only asks for review. */
     default void onReviewNeeded(String monitor) {}
 
-    /** Reports whether one of {@link Design#conditionsToReach} holds after a step. */
+    /** Reports whether one of {@link DesignScope#conditionsToReach} holds after a step. */
     default void onConditionChecked(String condition, boolean holds) {}
 }

@@ -106,7 +106,7 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
                     tests, List.of(file + " fails; replay that with pagetwin linux replay FILE.cex" + replayOptions));
         }
         List<String> lines = new ArrayList<>(List.of(file + " has no new failure"));
-        lines.addAll(design.notes());
+        lines.addAll(design.scope().notes());
         lines.addAll(runner.reviewNotes());
         return new RunResult(tests, lines);
     }
