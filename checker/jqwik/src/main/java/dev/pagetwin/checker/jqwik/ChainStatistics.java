@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;

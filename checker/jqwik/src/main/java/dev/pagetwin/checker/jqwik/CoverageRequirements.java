@@ -3,7 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;

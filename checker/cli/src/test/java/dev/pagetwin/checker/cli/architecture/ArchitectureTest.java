@@ -108,7 +108,7 @@ class ArchitectureTest extends ArchitectureRules {
     @Test
     void eachGroupOfTheModelUsesOnlyEarlierGroups() {
         assertLayered(
-                "model", "guard", "code", "twin", "design", "cex", "bug", "explore", "random", "script", "explain",
+                "model", "guard", "code", "twin", "coverage", "harm", "design", "cex", "bug", "explore", "random", "script", "explain",
                 "verdict", "report", "check");
     }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.twin.harm.Harm;
-import dev.pagetwin.checker.model.twin.harm.StoreHistory;
+import dev.pagetwin.checker.model.harm.Harm;
+import dev.pagetwin.checker.model.harm.StoreHistory;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.regex.Matcher;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.harm.RunPastDivergence;
+import dev.pagetwin.checker.model.harm.RunPastDivergence;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.harm;
+package dev.pagetwin.checker.model.harm;
 
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.twin.Compare;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.coverage;
+package dev.pagetwin.checker.model.coverage;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.catalog.OpKind;

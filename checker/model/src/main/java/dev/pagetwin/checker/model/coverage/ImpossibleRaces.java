@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.coverage;
+package dev.pagetwin.checker.model.coverage;
 
 import java.util.List;
 import java.util.Set;

@@ -1,2 +1,2 @@
 /** Continues a failed run to find the effect that a user would see. */
-package dev.pagetwin.checker.model.twin.harm;
+package dev.pagetwin.checker.model.harm;

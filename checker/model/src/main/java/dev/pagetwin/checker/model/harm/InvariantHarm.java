@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.model.twin.harm;
+package dev.pagetwin.checker.model.harm;
 
-import dev.pagetwin.checker.model.twin.harm.StoreHistory.Kind;
+import dev.pagetwin.checker.model.harm.StoreHistory.Kind;
 import dev.pagetwin.spec.Checks.Place;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;

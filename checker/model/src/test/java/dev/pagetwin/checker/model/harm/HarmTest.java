@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.harm;
+package dev.pagetwin.checker.model.harm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

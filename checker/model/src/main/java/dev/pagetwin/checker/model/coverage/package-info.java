@@ -1,2 +1,2 @@
 /** Counts the operations, races and properties that runs have reached. */
-package dev.pagetwin.checker.model.twin.coverage;
+package dev.pagetwin.checker.model.coverage;

@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.model.twin.harm;
+package dev.pagetwin.checker.model.harm;
 
-import static dev.pagetwin.checker.model.twin.harm.Harms.describeHarm;
+import static dev.pagetwin.checker.model.harm.Harms.describeHarm;
 
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks.Place;
