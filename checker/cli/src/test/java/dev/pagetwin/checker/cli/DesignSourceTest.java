@@ -66,6 +66,24 @@ class DesignSourceTest {
         assertThat(CliRun.of("shrink", file, "--design", design).err()).isEmpty();
     }
 
+    /** The file has only the exception's class, so the line has to come from the replay. */
+    @Test
+    void showNamesTheLineThatThrows() throws IOException {
+        String source = """
+                package example;
+                public class Throws extends dev.pagetwin.impl.arch.mte.MteSwapTags {
+                %s    @Override public void zapPte(int mm, int va, long oldPte) { int[] empty = {}; empty[mm]++; }
+                }
+                """;
+        Path design = write("example/Throws.java", source.formatted(""));
+        CliRun.of("explore", "--design", design, "--features", "swap,zap", "--out", out);
+        Path file = Directories.filesBelow(out).get(0);
+
+        write("example/Throws.java", source.formatted("\n"));
+        assertThat(CliRun.of("show", file, "--design", design).words())
+                .contains("goes wrong: Throws.java:4, in zapPte");
+    }
+
     @Test
     void itCompilesWhatTheDesignNeedsFromItsTreeAndNothingElse() throws IOException {
         write("example/BySlot.java", CORRECT);
