@@ -90,7 +90,7 @@ EXPORT(copy_highpage) void pt_copy_highpage(unsigned long to, unsigned long from
 #endif
 
 #ifdef HAS_mte_sync_tags
-#ifdef OLD_mte_sync_tags /* up to 6.3, it also restores tags from the old swap PTE */
+#ifdef OLD_mte_sync_tags /* as in 6.1, it also restores tags from the old swap PTE */
 void mte_sync_tags(pte_t old, pte_t pte);
 #define mte_sync_tags(pte, nr) mte_sync_tags((pte_t){ old }, pte)
 #elif defined(SINGLE_mte_sync_tags) /* before it took a count */

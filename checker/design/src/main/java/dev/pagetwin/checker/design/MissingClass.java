@@ -81,7 +81,7 @@ final class MissingClass {
         return false;
     }
 
-    /** The full names of the classes in a directory or jar, without pagetwin's own ("shared") classes. */
+    /** The full names of the classes in a directory or jar, without those of pagetwin and Eclipse Collections. */
     private static List<String> classesIn(Path entry) throws IOException {
         List<String> files;
         if (Files.isDirectory(entry)) {

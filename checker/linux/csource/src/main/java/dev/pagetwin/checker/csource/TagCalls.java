@@ -51,7 +51,7 @@ final class TagCalls {
     /** Whether the user's files define {@code mte_sync_tags}. */
     private final boolean hasSyncTags;
 
-    /** Whether {@code mte_sync_tags} also restores tags from swap when the PTE is set, as it does up to Linux 6.3. */
+    /** Whether {@code mte_sync_tags} also restores tags from swap when the PTE is set, as it does in Linux 6.1. */
     private final boolean syncTagsRestoresFromSwap;
 
     TagCalls(SourceCompiler compiler, ArchEnv env) {

@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample in which some fields are still to be filled.
  *   <li>{@link #withHarmAndDescription} adds the <em>harm</em>, which is the effect that user space sees, such as lost
  *       tags. The harm may show only after further steps. An {@link Impact} is those steps together with the harm.
- *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one that we have planted.
+ *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one, which we keep as a test.
  * </ol>
  */
 public final class CounterexampleDrafts {

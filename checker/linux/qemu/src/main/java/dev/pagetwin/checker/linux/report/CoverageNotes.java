@@ -57,9 +57,9 @@ public final class CoverageNotes {
     /**
      * Notes the changed lines that did not run, or that do not count towards the coverage.
      *
-     * <p>The terminal shows the gaps only if the run passes. Otherwise they are a {@link Relevance#DETAIL}, which only
-     * the report file has. A run can fail in two ways. If a test has failed, testing has ended early, so the gaps mean
-     * nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
+     * <p>The brief report shows the gaps only if the run passes. Otherwise they are a {@link Relevance#DETAIL}, which
+     * only the complete report has. A run can fail in two ways. If a test has failed, testing may have ended early, so
+     * the gaps mean little. If the coverage is too low, the failing result of the coverage check already lists them.
      *
      * @param passes whether enough lines have run, and no test has a new failure
      */

@@ -44,7 +44,7 @@ public final class MeteredKernel {
     /** The guest instructions of the prefixes and of the calls after them. */
     private long instructions;
 
-    /** The prefix after which the snapshot was saved; its work is counted already. Null if there is no snapshot. */
+    /** The prefix entered last, even if it failed; its work is counted already. Null if none is remembered. */
     private @Nullable Program enteredPrefix;
 
     /**

@@ -12,8 +12,8 @@ public interface SearchCluster extends Cluster {
     /**
      * Runs an exhaustive search, with the same counts as on threads.
      *
-     * @throws ClusterException if the requested configuration is insufficient
-     * @throws IOException if the cluster fails
+     * @throws ClusterException if a job fails on the cluster
+     * @throws IOException if the cluster fails in another way
      */
     SearchResult explore(ModelSource source, ProgressListener observer) throws IOException;
 }

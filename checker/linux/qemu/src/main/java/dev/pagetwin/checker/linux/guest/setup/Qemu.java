@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * correctly, and run pagetwin's QEMU plugin, which watches the guest's kernel.
  */
 final class Qemu {
-    /** The oldest usable major version. Older versions stored only one byte of MTE tags per page. */
+    /** The oldest usable major version. QEMU 7.2 stores only one byte of MTE tags per page, and 10.0 is right. */
     static final int OLDEST_MAJOR_VERSION = QemuVersion.OLDEST.major();
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");

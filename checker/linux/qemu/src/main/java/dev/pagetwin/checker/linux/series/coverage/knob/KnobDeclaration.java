@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@code field = "name"}, as in the entry {@code .procname = "swappiness"} of a sysctl table.
  * </ul>
  *
- * @param name the name of the file or parameter, without quotes
+ * @param name the name of the file or parameter, without quotes. It may instead be the name of a variable: see
+ *     {@link #isNamedFile}
  * @param line the line of the macro or field
  * @param words the tokens of the macro and its arguments, or of the rest of the table entry
  */
