@@ -3,10 +3,12 @@ package dev.pagetwin.checker.linux.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.jsoup.Jsoup;
@@ -85,6 +87,28 @@ class RunLitmusTest {
     void aCallThatNoLongerWorksFails() {
         assertThat(run(ExitCode.FAIL, "wrong-result on munmap, madvise.cold", "munmap; mmap; madvise.cold"))
                 .contains("EINVAL from madvise.cold");
+    }
+
+    @Test
+    void theCallsOfANewBugHaveTheKernelLog() throws IOException {
+        String bug = "wrong-result on munmap, madvise.cold; log made up on munmap";
+        String test = "munmap; mmap; madvise.cold";
+        String callsWithLog = "1 munmap mm=A va=0 | made up 2 madvise.cold mm=A va=0";
+        assertThat(run(ExitCode.FAIL, bug, test)).containsOnlyOnce(callsWithLog);
+
+        Path cex = Directories.filesBelow(directory.resolve("new")).stream()
+                .filter(file -> file.toString().endsWith(".cex"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(Files.readString(cex)).doesNotContain("made up");
+        CliRun replay = linux.run(directory, "replay", "--patch=series.mbox", cex);
+        assertThat(replay.words()).containsOnlyOnce(callsWithLog);
+
+        // A directory in the file's place prevents the write, so the result shows the file's contents.
+        Files.delete(cex);
+        Files.createDirectories(cex.resolve("obstacle"));
+        CliRun unwritten = linux.run(directory, "run", "--patch=series.mbox", "--out=new", write(bug, test));
+        assertThat(unwritten.words()).containsSubsequence("cex syscalls 1", callsWithLog, "oracle");
     }
 
     @Test

@@ -51,15 +51,19 @@ public final class Redaction {
         return Exposure.SAME_FAILURE.withholds(releasedKernelFailure);
     }
 
-    /** Returns the test result for a bug. Its details list the calls that trigger the bug, unless they are withheld. */
-    public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure) {
+    /**
+     * Returns the test result for a bug. Its details list the calls that trigger the bug, unless they are withheld.
+     *
+     * @param listing the lines that show the failing program, with or without the kernel log
+     */
+    public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure, List<String> listing) {
         Finding finding = bug.finding();
         boolean withheld = exposure.withholds(finding);
         TestResult result = VerdictTable.judge(new TriagedFailure(name, bug, hasBase, withheld));
         if (withheld) {
             return result.withDetail(ADVICE);
         }
-        String calls = String.join("\n", KernelCex.listingWithHeadings(finding));
+        String calls = String.join("\n", KernelCex.listingWithHeadings(finding, listing));
         return result.withDetail(calls + "\n" + finding.failure().rationaleAndDetail());
     }
 

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Topic;
@@ -67,27 +66,16 @@ public final class Debugger {
     }
 
     /**
-     * Returns a failed result with the kernel log added, unless the bug is withheld. The result's details list the
-     * failing program's calls, and this inserts the log messages between them.
+     * Returns the listing of a bug's failing program, with the kernel's log messages between the calls. A withheld bug
+     * is not run again, and its listing has no log.
      */
-    TestResult withKernelLog(TestResult test, Bug bug) {
+    List<String> listingOf(Bug bug) {
         Finding finding = bug.finding();
-        boolean mayBeSecurityBug = run.failureReporter().isWithheld(bug);
-        if (mayBeSecurityBug) {
+        if (run.failureReporter().isWithheld(bug)) {
             noteThatLogIsWithheld();
-            return test;
+            return KernelCex.listing(finding.program());
         }
-        String plainCalls = String.join("\n", KernelCex.listing(finding.program()));
-        String callsWithLog = callsWithKernelLog(finding.programs(), finding.failure());
-        if (!test.detail().contains(plainCalls) || callsWithLog.isEmpty()) {
-            return test;
-        }
-        return test.withDetail(replaceLast(test.detail(), plainCalls, callsWithLog));
-    }
-
-    private static String replaceLast(String text, String part, String replacement) {
-        int start = text.lastIndexOf(part);
-        return text.substring(0, start) + replacement + text.substring(start + part.length());
+        return record(finding.programs()).upTo(finding.failure()).lines();
     }
 
     /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
@@ -104,17 +92,11 @@ public final class Debugger {
         return recorder.record(programs);
     }
 
-    /**
-     * Returns the calls of the last program with its kernel log, up to {@code failure} if that is given. The text is
-     * empty if the kernel has logged nothing.
-     */
-    String callsWithKernelLog(List<Program> programs, @Nullable Failure failure) {
+    /** Returns the calls of the last program with its kernel log. The text is empty if the kernel logs nothing. */
+    String callsWithKernelLog(List<Program> programs) {
         Recording recording = record(programs);
         if (recording.log().isEmpty()) {
             return "";
-        }
-        if (failure != null) {
-            recording = recording.upTo(failure);
         }
         return String.join("\n", recording.lines());
     }

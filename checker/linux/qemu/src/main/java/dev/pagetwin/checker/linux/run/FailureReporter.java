@@ -29,10 +29,14 @@ import java.util.Locale;
  * @param features what the tested kernel has reported about itself, such as its release and its page size
  */
 public record FailureReporter(KernelTarget target, Capabilities features, RunContext context) {
-    /** The result of a bug that has no file yet. Unless the bug is known, this writes its counterexample. */
-    TestResult resultWithCounterexample(Bug bug) {
+    /**
+     * The result of a bug that has no file yet. Unless the bug is known, this writes its counterexample.
+     *
+     * @param listing the lines that show the failing program in the result, with or without the kernel log
+     */
+    TestResult resultWithCounterexample(Bug bug, List<String> listing) {
         Finding finding = bug.finding();
-        TestResult test = resultWithoutFile(fileNameStem(finding), bug);
+        TestResult test = resultWithoutFile(fileNameStem(finding), bug, listing);
         if (bug.isKnown()) {
             return test;
         }
@@ -45,17 +49,21 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
         }
         if (!written) {
             // There is no file, so put its contents into the result.
-            return test.withDetail(cex(finding, file).print());
+            return test.withDetail(cex(finding, file).print(listing));
         }
         TestResult.Location firstLineOfFile =
                 new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
         return test.withCounterexample(file).withLocation(firstLineOfFile);
     }
 
-    /** The result of a bug that an existing file or test has shown. No file is written. */
-    TestResult resultWithoutFile(String name, Bug bug) {
+    /**
+     * The result of a bug that an existing file or test has shown. No file is written.
+     *
+     * @param listing the lines that show the failing program in the result, with or without the kernel log
+     */
+    TestResult resultWithoutFile(String name, Bug bug, List<String> listing) {
         boolean hasBase = target.base() != null;
-        return Redaction.result(name, bug, hasBase, exposureOf(bug));
+        return Redaction.result(name, bug, hasBase, exposureOf(bug), listing);
     }
 
     /** Whether a judged bug is withheld. This follows from {@link #exposureOf} and from the kind of failure. */

@@ -149,7 +149,7 @@ public final class KernelReplay {
             debugger.noteThatLogIsWithheld();
             return "";
         }
-        return debugger.callsWithKernelLog(replayer.programs(input), /* failure= */ null);
+        return debugger.callsWithKernelLog(replayer.programs(input));
     }
 
     /**
@@ -159,8 +159,7 @@ public final class KernelReplay {
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Bug bug = judge(finding);
-            TestResult test = run.failureReporter().resultWithoutFile(input.name(), bug);
-            test = debugger.withKernelLog(test, bug);
+            TestResult test = run.failureReporter().resultWithoutFile(input.name(), bug, debugger.listingOf(bug));
             if (differsFromFile(finding, input)) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }

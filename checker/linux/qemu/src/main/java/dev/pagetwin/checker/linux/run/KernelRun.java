@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.report.TriageLog;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -110,16 +111,19 @@ public record KernelRun(
     }
 
     /**
-     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. <em>Known</em>
-     * means that the judge has excused the bug, not that this run has reported it before. A known bug always gets a
-     * result. Any other bug gets none if it is only a special case of one in {@code reportedBugs}.
+     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. Does nothing
+     * unless the bug {@link #needsOwnResult}.
      *
      * @param strategy the kind of test that has found the bug, such as races
      */
     public void reportBug(Bug bug, String strategy) {
-        boolean needsOwnResult = bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
-        if (needsOwnResult) {
-            TestResult plainResult = failureReporter().resultWithCounterexample(bug);
+        reportBug(bug, strategy, KernelCex.listing(bug.finding().program()));
+    }
+
+    /** Like {@link #reportBug(Bug, String)}, but the result shows the failing program as {@code listing}. */
+    void reportBug(Bug bug, String strategy, List<String> listing) {
+        if (needsOwnResult(bug)) {
+            TestResult plainResult = failureReporter().resultWithCounterexample(bug, listing);
             TestResult test = new PageStateExplainer(this).explainBug(plainResult, bug);
             // The details of a possible security bug are withheld, that is, kept out of the public report.
             boolean withheld = failureReporter().isWithheld(bug);
@@ -131,6 +135,15 @@ public record KernelRun(
             addBugResult(
                     bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
+    }
+
+    /**
+     * Whether a bug gets a result when it is reported. A known bug always does. <em>Known</em> means that the judge has
+     * excused the bug, not that this run has reported it before. Any other bug gets no result if it is only a special
+     * case of one in {@code reportedBugs}.
+     */
+    boolean needsOwnResult(Bug bug) {
+        return bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
     }
 
     /**

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.report.LitmusReport;
 import dev.pagetwin.checker.linux.run.race.RaceSourceLines;
 import dev.pagetwin.checker.linux.search.litmus.IneffectiveSettings;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.debug.Recording;
@@ -119,8 +120,10 @@ record LitmusReporter(
 
     /** The failed result of a test in which a run has met a new bug. */
     private TestResult verdictByBug(Bug bug) {
-        String signature =
-                run.failureReporter().resultWithoutFile(test().name(), bug).signature();
+        List<String> listing = KernelCex.listing(bug.finding().program());
+        String signature = run.failureReporter()
+                .resultWithoutFile(test().name(), bug, listing)
+                .signature();
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -87,17 +86,16 @@ final class LitmusRun {
             run.summary().addWithDetails(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
             return;
         }
-        int earlierResultCount = run.summary().tests().size();
         boolean completed = false;
         try {
             OutcomeTable<Sweep> table = sweep(exhaustive, progressShare);
             completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
             new LitmusReporter(run, treeContext, debugger, triage, table).addToSummary(runnableCases.messages());
+            recordKernelLogOfNewBug();
         } finally {
             triage.report(completed);
         }
-        addKernelLogToNewBug(earlierResultCount);
         // Report which failures of the base the patch has fixed.
         new FixedFailures(run).report(triage.baseFailures());
     }
@@ -190,25 +188,16 @@ final class LitmusRun {
     }
 
     /**
-     * If the test has found a new bug, adds the kernel log to the bug's result. Does nothing after an interrupt, or if
-     * the log could disclose a security bug.
-     *
-     * @param earlierResultCount how many results the summary had before this test
+     * If the test has found a new bug that will get a result, records the kernel log for that result. Does nothing
+     * after an interrupt, or if the log could disclose a security bug.
      */
-    private void addKernelLogToNewBug(int earlierResultCount) {
-        Bug bug = triage.firstBugThatFailsRun();
-        if (bug == null
-                || triage.hasPossibleSecurityBug()
-                || run.context().stop().shouldStop()) {
+    private void recordKernelLogOfNewBug() {
+        if (triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
             return;
         }
-        // Triage has already added the bug's result to the summary, under this name. Replace that result.
-        String nameOfResult = FailureReporter.fileNameStem(bug.finding());
-        List<TestResult> results = run.summary().tests();
-        for (int i = earlierResultCount; i < results.size(); i++) {
-            if (results.get(i).name().equals(nameOfResult)) {
-                results.set(i, debugger.withKernelLog(results.get(i), bug));
-            }
+        Bug bug = triage.firstBugThatFailsRun();
+        if (bug != null && run.needsOwnResult(bug)) {
+            triage.setListing(bug, debugger.listingOf(bug));
         }
     }
 

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -45,6 +46,9 @@ final class Triage {
 
     /** For each bug's failure, the name of the search strategy or litmus test that found it. */
     private final Map<Finding, String> foundBy = new HashMap<>();
+
+    /** The listings given to {@link #setListing}, by the bug's failure. */
+    private final Map<Finding, List<String>> listings = new HashMap<>();
 
     /** The failures given to {@link #addFailureOfBase}. Of several with the same identity, the first is kept. */
     private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
@@ -140,6 +144,11 @@ final class Triage {
         baseFailures.putIfAbsent(finding.failure().identity(), finding);
     }
 
+    /** Makes {@link #report} show a bug's failing program as these lines, in place of its plain calls. */
+    void setListing(Bug bug, List<String> listing) {
+        listings.put(bug.finding(), listing);
+    }
+
     /**
      * Adds all bugs to the run's summary, and deletes their temporary files.
      *
@@ -148,7 +157,9 @@ final class Triage {
     void report(boolean completed) {
         for (Bug bug : bugs.all()) {
             Bug withStacks = RaceStacks.withStacks(bug, run.runner(), context.stop());
-            run.reportBug(withStacks, String.valueOf(foundBy.get(bug.finding())));
+            Finding finding = bug.finding();
+            List<String> listing = listings.getOrDefault(finding, KernelCex.listing(finding.program()));
+            run.reportBug(withStacks, String.valueOf(foundBy.get(finding)), listing);
         }
         interimFiles.deleteAndReturnRemaining(completed).forEach(run.summary()::noteUnshrunkFile);
     }

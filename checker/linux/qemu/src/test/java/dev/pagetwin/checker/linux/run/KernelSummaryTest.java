@@ -283,8 +283,9 @@ class KernelSummaryTest {
     void eachReportOfABreachHasItsHarmAndSource() {
         Bug bug = searched("no-flush on mmap", "").bugs().get(0);
         KernelCex cex = new KernelCex("6.12", 4096, "pagetwin linux replay a.cex", bug.finding());
-        String terminal =
-                Redaction.result("a", bug, true, Redaction.Exposure.NONE).detail();
+        List<String> listing = KernelCex.listing(bug.finding().program());
+        String terminal = Redaction.result("a", bug, true, Redaction.Exposure.NONE, listing)
+                .detail();
         String mail = String.join("\n", KernelCexText.lines(cex));
         assertThat(List.of(terminal, mail, KernelCexPage.html(cex)))
                 .allSatisfy(text -> assertThat(text)

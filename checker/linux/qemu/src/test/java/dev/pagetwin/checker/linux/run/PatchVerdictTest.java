@@ -23,6 +23,7 @@ import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
@@ -94,7 +95,7 @@ class PatchVerdictTest {
         Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1, false);
         files.found(bug);
         assertThat(Directories.filesBelow(temp.resolve("out"))).hasSize(1);
-        Path written = failures().resultWithCounterexample(bug).counterexample();
+        Path written = resultOf(bug).counterexample();
         files.deleteAndReturnRemaining(true);
         assertThat(Directories.filesBelow(temp.resolve("out"))).containsExactly(written);
     }
@@ -103,17 +104,11 @@ class PatchVerdictTest {
     void aHarmlessFailureStaysPrivateIfItsProgramCrashesTheBase() {
         Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_DATA, 1, "made up"));
         Judgement known = new Judgement.Known(loss, Judgement.Rule.BASE_FAILS_TOO);
-        assertThat(failures()
-                        .resultWithCounterexample(new Bug(loss.signature(), known, 1, false))
-                        .detail())
+        assertThat(resultOf(new Bug(loss.signature(), known, 1, false)).detail())
                 .contains("mmap");
-        assertThat(failures()
-                        .resultWithCounterexample(new Bug(loss.signature(), known, 1, true))
-                        .detail())
-                .doesNotContain("mmap");
+        assertThat(resultOf(new Bug(loss.signature(), known, 1, true)).detail()).doesNotContain("mmap");
 
-        TestResult blamed =
-                failures().resultWithCounterexample(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
+        TestResult blamed = resultOf(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
         assertThat(blamed.verdict()).isEqualTo(Verdict.FAIL);
         assertThat(blamed.detail()).doesNotContain("mmap");
         assertThat(temp.resolve("out")).doesNotExist();
@@ -124,9 +119,7 @@ class PatchVerdictTest {
         Finding growth = new Finding(
                 Program.parse("setup; mmap"), new Failure(Failure.Kind.LEAK, "new objects", 0, "made up", "", null, 1));
         Judgement cache = new Judgement.Known(growth, Judgement.Rule.BOUNDED_CACHE);
-        assertThat(failures()
-                        .resultWithCounterexample(new Bug(growth.signature(), cache, 1, false))
-                        .detail())
+        assertThat(resultOf(new Bug(growth.signature(), cache, 1, false)).detail())
                 .contains("mmap")
                 .doesNotContain("security");
     }
@@ -152,7 +145,12 @@ class PatchVerdictTest {
                 ? new Judgement.New(crash())
                 : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
         Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
-        return failures().resultWithCounterexample(new Bug(crash().signature(), judgement, 1, false));
+        return resultOf(new Bug(crash().signature(), judgement, 1, false));
+    }
+
+    private TestResult resultOf(Bug bug) {
+        return failures()
+                .resultWithCounterexample(bug, KernelCex.listing(bug.finding().program()));
     }
 
     private FailureReporter failures() {

@@ -66,23 +66,23 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return new KernelCex(kernel, pageSize, ReplayLine.withoutHostPaths(replay), finding);
     }
 
-    /** Returns the lines of all programs of a finding: for each its setup, and its numbered calls. */
-    public static List<String> listing(Finding finding) {
-        return finding.programs().stream()
-                .flatMap(program -> listing(program).stream())
-                .toList();
-    }
-
     /**
-     * Returns the lines of {@link #listing(Finding)}, with a heading for each program if there are several. Reports use
+     * Returns the lines of all programs of a finding, with a heading for each program if there are several. Reports use
      * this form; the counterexample's file has no headings.
      */
     public static List<String> listingWithHeadings(Finding finding) {
+        return listingWithHeadings(finding, listing(finding.program()));
+    }
+
+    /** Like {@link #listingWithHeadings(Finding)}, with the given lines for the failing program. */
+    public static List<String> listingWithHeadings(Finding finding, List<String> failingListing) {
         List<String> lines = new ArrayList<>();
-        for (int i = 0; i < finding.programs().size(); i++) {
+        for (int i = 0; i < finding.earlier().size(); i++) {
             lines.addAll(headingLines(finding, i));
-            lines.addAll(listing(finding.programs().get(i)));
+            lines.addAll(listing(finding.earlier().get(i)));
         }
+        lines.addAll(headingLines(finding, finding.earlier().size()));
+        lines.addAll(failingListing);
         return lines;
     }
 
@@ -112,10 +112,16 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
 
     /** The text of the file. */
     public String print() {
+        return print(listing(finding.program()));
+    }
+
+    /** The text of the file for a report, with the given lines for the failing program. */
+    public String print(List<String> failingListing) {
         Failure failure = finding.failure();
         List<String> lines = new ArrayList<>(
                 List.of(MAGIC, "kernel    " + kernel, "pagesize  " + pageSize, "replay    " + replay, SEPARATOR));
-        lines.addAll(listing(finding));
+        finding.earlier().forEach(program -> lines.addAll(listing(program)));
+        lines.addAll(failingListing);
         lines.addAll(List.of(
                 SEPARATOR,
                 "oracle    " + Output.lowerCaseName(failure.source()),

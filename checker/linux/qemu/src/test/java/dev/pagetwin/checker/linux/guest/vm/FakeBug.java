@@ -105,6 +105,8 @@ public record FakeBug(
         SMALL_FOLIOS,
         /** Like {@link #SMALL_FOLIOS}, but the pages are in large folios. */
         LARGE_FOLIOS,
+        /** The call writes the subject to the kernel log. This is no bug. */
+        LOG,
         /** The call runs the instruction whose number is the amount. This is no bug. */
         REACH,
         /** The type of the call has a changed branch, which is taken only then. This is no bug. */

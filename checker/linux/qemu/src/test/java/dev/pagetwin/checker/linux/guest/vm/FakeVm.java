@@ -53,6 +53,14 @@ public final class FakeVm implements Vm {
             messages.add(new Message(Protocol.Message.TEXT, 0, text.getBytes(StandardCharsets.ISO_8859_1)));
         }
 
+        private void log(int call, String text) {
+            long sequenceNumber = messages.size();
+            byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+            ByteBuffer payload = Protocol.buffer(new byte[Long.BYTES + bytes.length]);
+            payload.putLong(sequenceNumber).put(bytes);
+            messages.add(new Message(Protocol.Message.LOG, call, payload.array()));
+        }
+
         private Answer ending(Protocol.Message type) {
             send(type, 0, type == Protocol.Message.STALL ? new long[0] : new long[] {PAGE_SIZE});
             return this;
@@ -135,6 +143,9 @@ public final class FakeVm implements Vm {
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug);
                 monitor(answer, index, bug);
+                if (bug.effect() == Effect.LOG) {
+                    answer.log(index, bug.subject());
+                }
                 pages.strike(bug);
                 boolean slow = bug.effect() == Effect.SLOW;
                 instructions += slow ? bug.amount() : 0;

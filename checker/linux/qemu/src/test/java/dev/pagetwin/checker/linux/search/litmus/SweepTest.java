@@ -14,9 +14,7 @@ import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
-import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -506,8 +504,7 @@ class SweepTest {
     void theListingOfAReportIsATest() {
         Program program =
                 Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");
-        String listing =
-                String.join("\n", KernelCex.listing(new Finding(program, Failure.of(Failure.Kind.LOST_TAGS, 4, ""))));
+        String listing = String.join("\n", KernelCex.listing(program));
         assertThat(parse(listing).cases()).extracting(Litmus.Case::program).containsExactly(program);
     }
 
