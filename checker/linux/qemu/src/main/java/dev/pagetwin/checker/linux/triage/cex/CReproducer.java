@@ -116,11 +116,13 @@ public final class CReproducer {
 
     /**
      * Whether a counterexample may let a process see stale data or tags, or those of another process, either through a
-     * bug or with ptrace. No reproducer is written for it, since the program could serve as an exploit.
+     * bug or with ptrace. No reproducer is written for it, since the program could serve as an exploit. A
+     * counterexample whose shortened tags cannot rule that out gets none either.
      */
     private static boolean couldExposeOtherOwner(Counterexample cex) {
         return cex.divergence().leaksInformation()
                 || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
+                || ShortenedTags.mayHideForeignTag(cex)
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance);
     }
 
