@@ -95,14 +95,12 @@ public final class StepReplay {
     }
 
     /**
-     * Runs a program. If it does not fail, and its settings ask for neither THP nor hugetlb, runs it again on a crowded
-     * swap device, provided that the kernel has loop devices. Returns the second outcome only if it is a failure.
+     * Runs a program. If it does not fail, runs it again on a crowded swap device, provided that the kernel has loop
+     * devices. Returns the second outcome only if it is a failure.
      */
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
         Outcome outcome = checksLeaks ? runner.runWithLeakCheck(program) : runner.run(program);
-        Call setup = program.setup();
-        boolean hasOnlySmallPages = !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB);
-        if (outcome.failure() == null && kernel.has(Feature.LOOP) && hasOnlySmallPages) {
+        if (outcome.failure() == null && kernel.has(Feature.LOOP)) {
             Outcome crowded = runner.run(onCrowdedSwapDevice(program));
             if (crowded.failure() != null) {
                 return crowded;
