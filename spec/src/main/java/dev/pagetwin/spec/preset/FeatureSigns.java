@@ -153,13 +153,25 @@ final class FeatureSigns {
                 || (isPinned(page) && canRunNext(new Ksm.Protect(page.mm(), page.va(), /* busy= */ false), page.m()));
     }
 
+    static boolean isPmdMapped(UserPage page) {
+        return page.space().pmdMapped(page.va());
+    }
+
+    static boolean isInLargeFolio(UserPage page) {
+        return page.folioIs(Folio::large);
+    }
+
+    /** Whether khugepaged has locked the page's PTE. */
+    static boolean isBeingCollapsed(UserPage page) {
+        return page.space().call() instanceof Call.Collapsing collapse && collapse.ptesLocked(page.va());
+    }
+
     /**
-     * Whether khugepaged has locked the page's PTE, or has collapsed the page. Any large folio counts as collapsed,
-     * although in a preset with thp it may come from a fault.
+     * Whether khugepaged has locked the page's PTE, or has collapsed the page. Any large folio counts as collapsed, so
+     * do not call this for a preset with thp, in which a fault can allocate one too.
      */
     static boolean isCollapsed(UserPage page) {
-        boolean isLocked = page.space().call() instanceof Call.Collapsing collapse && collapse.ptesLocked(page.va());
-        return isLocked || page.folioIs(Folio::large);
+        return isBeingCollapsed(page) || isInLargeFolio(page);
     }
 
     /**

@@ -82,8 +82,11 @@ public final class Meeting {
 
             case "shmem" -> page -> page.offset() != null; // the page has an offset in the shmem file
             case "split" -> FeatureSigns::isIsolatedForSplit;
-            case "thp" -> page -> page.space().pmdStartOf(page.va()) != null; // a PMD maps the page
-            case "collapse" -> FeatureSigns::isCollapsed;
+            // A collapse neither starts from a PMD mapping nor creates one. So thp and collapse meet only while
+            // khugepaged collapses a THP that is mapped by PTEs, as it is after a PMD split. A folio does not record
+            // its origin, so one from an earlier collapse counts as a THP too.
+            case "thp" -> features.contains("collapse") ? FeatureSigns::isInLargeFolio : FeatureSigns::isPmdMapped;
+            case "collapse" -> features.contains("thp") ? FeatureSigns::isBeingCollapsed : FeatureSigns::isCollapsed;
             case "zero-page" ->
                 WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : FeatureSigns::usesZeroPage;
             case "madv-free" -> FeatureSigns::isFreedLazily;

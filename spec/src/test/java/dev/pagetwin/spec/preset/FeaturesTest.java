@@ -10,6 +10,8 @@ import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.large.Pmd;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.op.vma.Mmap;
@@ -140,6 +142,25 @@ class FeaturesTest {
         assertThat(meeting.happensIn(after(read, munmap))).isTrue();
         assertThat(meeting.happensIn(after(read, new ZeroPage.Cow(A, va, Pfn.of(0)), munmap)))
                 .isFalse();
+    }
+
+    @Test
+    void thpMeetsCollapseOnlyWhileAThpIsBeingCollapsed() {
+        Meeting meeting = new Meeting(List.of("thp", "collapse"));
+        Va va = Va.of(0);
+        Machine mapped = after(
+                Machine.boot(Presets.get("thp+collapse").bounds()),
+                new Mmap(A, va, /* len= */ 2, Prot.RW, /* mte= */ true));
+        Op thpFault = new Pmd.Fault(A, va, Pfn.of(0));
+        Op smallFault = new Fault(A, va, /* write= */ true, Pfn.of(0));
+        Op splitPmd = new Pmd.Split(A, va, /* freeze= */ false);
+        Op collapse = new Collapse(A, va, /* order= */ 1, Pfn.of(2), /* busy= */ false);
+
+        assertThat(meeting.happensIn(after(mapped, thpFault))).isFalse();
+        assertThat(meeting.happensIn(after(mapped, thpFault, splitPmd))).isFalse();
+        assertThat(meeting.happensIn(after(mapped, smallFault, collapse))).isFalse();
+        assertThat(meeting.happensIn(after(mapped, thpFault, splitPmd, collapse)))
+                .isTrue();
     }
 
     private static Machine after(Machine start, Op... ops) {
