@@ -92,6 +92,10 @@ class DesignEvidenceTest {
                     }
                 }
                 /** Break before make.""");
+        mutate("FoldOnMap", "WritesEarly", "env.flush(mm, first, env.contPtes());", """
+                env.write(mm, first, PteCodec.mkOld(pte));
+                env.read(mm, first);
+                env.flush(mm, first, env.contPtes());""");
         mutate("CountedBlocks", "NoRelease", "--users[block] == 0", "--users[block] < 0");
         CompiledDesigns.compile(classes, SOURCES);
     }
@@ -147,6 +151,19 @@ class DesignEvidenceTest {
         assertThat(evidenceOf("FlagFirst", SWAP_IN).get(0))
                 .startsWith("the call that breaks FlagAfterTags: ")
                 .containsAnyOf(lineOf("FlagFirst", "setTagged"), lineOf("FlagFirst", "zeroTags"));
+    }
+
+    /** One of these racing loads makes the PTE young between the write that breaks the monitor and the next read. */
+    @Test
+    void aReadAfterARacingAccessDoesNotBreakAMonitor() throws Exception {
+        String write = lineOf("WritesEarly", "mkOld") + ", write()";
+
+        for (int readNumber = 1; readNumber <= 20; readNumber++) {
+            String steps = UNFOLD + " race=load:A:v0:read" + readNumber;
+            assertThat(evidenceOf("WritesEarly", steps))
+                    .as(steps)
+                    .contains("the call that breaks BreakBeforeMake: " + write);
+        }
     }
 
     @Test

@@ -32,7 +32,10 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
     Optional<TracedCall> findBreakingCall(List<TracedCall> hooks) {
         int callsJudged = 0;
         for (TracedCall hook : hooks) {
-            List<TracedCall> services = hook.services();
+            // The accesses of other CPUs are recorded among the service calls, but have no count of events.
+            List<TracedCall> services = hook.services().stream()
+                    .filter(entry -> !entry.isOfOtherCpu())
+                    .toList();
             for (int i = services.size() - 1; i >= 0; i--) {
                 if (callsJudged == MAX_CALLS_JUDGED) {
                     return Optional.empty();
