@@ -8,9 +8,12 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Ptrace;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Vma;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record StepImpact(Machine state, @Nullable Harm harm) {
     /** Calls that are taken to keep the stored values, even if they succeed when they should fail. */
     private static final Set<String> CALLS_THAT_STORE_NOTHING =
-            Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
+            Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age");
 
     /**
      * Looks for harm in the step that the implementation has just run. Returns null if that cannot be decided.
@@ -82,16 +85,34 @@ record StepImpact(Machine state, @Nullable Harm harm) {
 
     /**
      * Chooses the specification's state from which to take the ghost state: the one after the step, or the one before
-     * it. Returns null if neither is sure to say what user space has stored by now.
+     * it, plus the tag of a poke that only the implementation has accepted. Returns null if it is unclear what user
+     * space has stored by now.
      */
     private static @Nullable Machine chooseGhostSource(Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
         }
-        // The results differ. The old ghost state is still valid if the step cannot have changed what is stored.
-        boolean keepsStoredValues = storesNothing(op, ValueText.parseResult(implResult))
-                && !before.mms().any(mm -> mayChangeContent(mm.call()));
-        return keepsStoredValues ? before : null;
+        // The results differ, so the ghost state after the step does not apply to the implementation.
+        if (before.mms().any(mm -> mayChangeContent(mm.call()))) {
+            return null;
+        }
+        if (Raced.withoutRace(op) instanceof Ptrace.Poke poke && implResult.equals(Result.OK.text())) {
+            return withPokedTag(before, poke);
+        }
+        return storesNothing(op, ValueText.parseResult(implResult)) ? before : null;
+    }
+
+    /**
+     * Records the poke's tag in the ghost state: the tracer was told that the poke has succeeded, so the traced process
+     * must read that tag. Returns null if the address is not in a tagged VMA.
+     */
+    private static @Nullable Machine withPokedTag(Machine m, Ptrace.Poke poke) {
+        Vma vma = m.alive(poke.mm()) ? m.mm(poke.mm()).vmas().get(poke.va()) : null;
+        if (vma == null || !vma.mte()) {
+            return null;
+        }
+        return m.withGhost(
+                poke.mm(), poke.va(), ghost -> ghost.withTags(ghost.tags().with(poke.granule(), poke.tag())));
     }
 
     private static boolean storesNothing(Op op, @Nullable Result implResult) {
