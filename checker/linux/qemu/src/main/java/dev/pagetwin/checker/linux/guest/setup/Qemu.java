@@ -56,7 +56,7 @@ final class Qemu {
         String version = matcher.group().replaceFirst("version ", "");
         if (QemuVersion.parse(version).major() < OLDEST_MAJOR_VERSION) {
             throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST_MAJOR_VERSION
-                    + " or newer: older versions store one tag byte per page instead of one tag per granule");
+                    + " or newer: 7.2 stores one tag byte per page instead of one tag per granule");
         }
         // "-d help" lists what QEMU can log. Only a build with plugin support lists "plugin".
         String logItems = new Subprocess(program.toString(), "-d", "help")
