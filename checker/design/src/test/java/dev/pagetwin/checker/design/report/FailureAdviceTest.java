@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.report;
 
+import dev.pagetwin.checker.model.twin.Mismatch;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.Difference;
@@ -120,7 +121,9 @@ class FailureAdviceTest {
                 });
         ThrowSite siteInCoreMm = ThrowSites.find(CaughtExceptions.findRealFailure(inCoreMm));
         Divergence first = cex.divergence();
-        Difference exception = first.differences().get(0).withThrowSite(siteInCoreMm);
+        Difference inDesign = first.differences().get(0);
+        Mismatch thrown = ((Mismatch.Thrown) inDesign.mismatch()).at(siteInCoreMm);
+        Difference exception = new Difference(inDesign.place(), inDesign.spec(), inDesign.impl(), thrown);
         Counterexample other =
                 cex.withThrowSiteOf(new Divergence(first.failure(), first.step(), List.of(exception), first.broken()));
         assertThat(String.join("\n", FailureAdvice.placesToLookAt(other, recording, throwing)))

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.twin.Mismatch;
+import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -30,16 +32,21 @@ public final class DivergenceSanitiser {
         // or be cut off, so the brief form of the difference is used instead.
         Difference shown = difference.hidesAmongEqualTags() ? difference.brief() : difference;
         // Make each column fit the file format, so that a counterexample is the same before and after saving.
-        Difference sanitised = new Difference(
-                sanitiseColumn(shown.path(), CexLimits.MAX_PATH_LENGTH),
-                sanitiseColumn(shown.spec(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH),
-                sanitiseColumn(shown.impl(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH));
-        ThrowSite site = shown.throwSite();
-        if (site != null && !sanitised.impl().equals(shown.impl())) {
-            // The exception's message was changed to fit the file. The original would not fit in the title either.
-            site = site.withMessage(sanitised.impl());
+        String path = sanitiseColumn(shown.path(), CexLimits.MAX_PATH_LENGTH);
+        String spec = sanitiseColumn(shown.spec(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
+        String impl = sanitiseColumn(shown.impl(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
+        StatePath place = path.equals(shown.path()) ? shown.place() : shown.place().printedAs(path);
+        Mismatch mismatch = impl.equals(shown.impl()) ? shown.mismatch() : withMessage(shown.mismatch(), impl);
+        return new Difference(place, spec, impl, mismatch);
+    }
+
+    /** Gives an exception the message that fits the file. Its original message would not fit in the title either. */
+    private static Mismatch withMessage(Mismatch mismatch, String message) {
+        if (mismatch instanceof Mismatch.Thrown thrown) {
+            ThrowSite site = thrown.site();
+            return site == null ? thrown : thrown.at(site.withMessage(message));
         }
-        return sanitised.withThrowSite(site);
+        return mismatch;
     }
 
     /**

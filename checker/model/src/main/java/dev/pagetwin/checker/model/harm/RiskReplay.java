@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.harm;
 
+import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -27,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * both sides. Its {@code machine()} and {@code result()} are the specification's state and latest result.
  */
 public final class RiskReplay {
-    /** The text of the result that asks for a retry. */
-    private static final String AGAIN = "failed EAGAIN";
+    /** The result that asks for a retry. */
+    private static final Result AGAIN = new Result.Failed(Errno.EAGAIN);
 
     private RiskReplay() {}
 
@@ -54,8 +55,8 @@ public final class RiskReplay {
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
             return null;
         }
-        String specResult = twin.result().text();
-        String implResult = divergence.implResultOrElse(specResult);
+        Result specResult = twin.result();
+        Result implResult = divergence.implResultOrElse(specResult);
         Implementation impl = twin.implementation();
         try {
             // readState() takes from its argument the details that only the specification records.
@@ -65,8 +66,7 @@ public final class RiskReplay {
                 return Harms.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             // Two failures count as the same result, even with different errnos.
-            boolean bothFailed = ValueText.parseResult(implResult) instanceof Result.Failed
-                    && twin.result() instanceof Result.Failed;
+            boolean bothFailed = implResult instanceof Result.Failed && specResult instanceof Result.Failed;
             boolean sameResult = implResult.equals(specResult) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             // The accounting is the implementation's reference counts and leaked tags.

@@ -103,8 +103,7 @@ public final class RunPastDivergence {
         }
         Outcome specOutcome = new Outcome(twin.result(), twin.machine());
         // A divergence records the implementation's result only if it differs from the specification's.
-        String specResult = specOutcome.result().text();
-        String implResult = divergence.implResultOrElse(specResult);
+        Result implResult = divergence.implResultOrElse(specOutcome.result());
         return StepImpact.assess(twin.implementation(), stores, op, before, specOutcome, implResult);
     }
 
@@ -128,7 +127,7 @@ public final class RunPastDivergence {
             Outcome specOutcome = op.apply(machine);
             Result implResult = impl.run(op);
             stores.add(op, specOutcome.result());
-            StepImpact impact = StepImpact.assess(impl, stores, op, machine, specOutcome, implResult.text());
+            StepImpact impact = StepImpact.assess(impl, stores, op, machine, specOutcome, implResult);
             if (impact == null) {
                 return null;
             }

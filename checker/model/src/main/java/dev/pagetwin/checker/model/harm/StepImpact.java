@@ -36,10 +36,10 @@ record StepImpact(Machine state, @Nullable Harm harm) {
      * Looks for harm in the step that the implementation has just run. Returns null if that cannot be decided.
      *
      * @param specOutcome the specification's result of the step, and its state after it
-     * @param implResult the implementation's result as text, such as {@code failed EAGAIN}
+     * @param implResult the implementation's result of the step
      */
     static @Nullable StepImpact assess(
-            Implementation impl, StoreHistory stores, Op op, Machine before, Outcome specOutcome, String implResult) {
+            Implementation impl, StoreHistory stores, Op op, Machine before, Outcome specOutcome, Result implResult) {
         Harm harmInResult = findHarmInResult(op, specOutcome.result(), implResult);
         if (harmInResult != null) {
             return new StepImpact(before, harmInResult);
@@ -64,16 +64,16 @@ record StepImpact(Machine state, @Nullable Harm harm) {
         CaughtExceptions.findRealFailure(e);
     }
 
-    private static @Nullable Harm findHarmInResult(Op op, Result specResult, String implResult) {
+    private static @Nullable Harm findHarmInResult(Op op, Result specResult, Result implResult) {
         OpKind kind = Ops.kindOf(op);
         boolean isStartedByUser = kind.actor() != Actor.KERNEL;
         boolean returnsValueToUser = isStartedByUser && specResult instanceof Result.Value;
-        if (returnsValueToUser && !implResult.equals(specResult.text())) {
-            return Harms.wrongResult(kind.name(), specResult.text(), implResult);
+        if (returnsValueToUser && !implResult.equals(specResult)) {
+            return Harms.wrongResult(kind.name(), specResult.text(), implResult.text());
         }
         // The step should have failed because someone else holds the page, but the implementation has gone ahead.
         boolean ignoredExtraReference =
-                hasExtraReference(op) && specResult instanceof Result.Failed && implResult.equals(Result.OK.text());
+                hasExtraReference(op) && specResult instanceof Result.Failed && implResult.equals(Result.OK);
         return ignoredExtraReference ? Harms.stolenPage(kind.name()) : null;
     }
 
@@ -88,18 +88,18 @@ record StepImpact(Machine state, @Nullable Harm harm) {
      * it, plus the tag of a poke that only the implementation has accepted. Returns null if it is unclear what user
      * space has stored by now.
      */
-    private static @Nullable Machine chooseGhostSource(Op op, Machine before, Outcome specOutcome, String implResult) {
-        if (implResult.equals(specOutcome.result().text())) {
+    private static @Nullable Machine chooseGhostSource(Op op, Machine before, Outcome specOutcome, Result implResult) {
+        if (implResult.equals(specOutcome.result())) {
             return specOutcome.machine();
         }
         // The results differ, so the ghost state after the step does not apply to the implementation.
         if (before.mms().any(mm -> mayChangeContent(mm.call()))) {
             return null;
         }
-        if (Raced.withoutRace(op) instanceof Ptrace.Poke poke && implResult.equals(Result.OK.text())) {
+        if (Raced.withoutRace(op) instanceof Ptrace.Poke poke && implResult.equals(Result.OK)) {
             return withPokedTag(before, poke);
         }
-        return storesNothing(op, ValueText.parseResult(implResult)) ? before : null;
+        return storesNothing(op, implResult) ? before : null;
     }
 
     /**
@@ -115,7 +115,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
                 poke.mm(), poke.va(), ghost -> ghost.withTags(ghost.tags().with(poke.granule(), poke.tag())));
     }
 
-    private static boolean storesNothing(Op op, @Nullable Result implResult) {
+    private static boolean storesNothing(Op op, Result implResult) {
         if (implResult instanceof Result.Failed || implResult instanceof Result.Rejected) {
             return true;
         }

@@ -79,9 +79,11 @@ public final class FailureSentence {
 
     /** Null unless the failing step is a read that has returned a wrong value. */
     private @Nullable WrongValue wrongValueReadByFailingStep() {
+        Result implResult = failure.implResultOrElse(failingStep.result());
         // Both results must be values, and not "ok" or an error.
-        if (!(wrongResult() instanceof Result.Value found)
-                || !(failingStep.result() instanceof Result.Value expected)) {
+        if (!(implResult instanceof Result.Value found)
+                || !(failingStep.result() instanceof Result.Value expected)
+                || found.equals(expected)) {
             return null;
         }
         // Ignore any racing access of another CPU. Ldg reads a tag, and Load reads data.
@@ -94,16 +96,6 @@ public final class FailureSentence {
             boolean hasStored = stores.hasStoredValue(Kind.DATA, load.mm(), load.va(), expected.value());
             return new WrongValue(
                     load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), hasStored);
-        }
-        return null;
-    }
-
-    /** What the failing step has returned in the implementation; null if that agrees with the specification. */
-    private @Nullable Result wrongResult() {
-        for (Difference difference : failure.differences()) {
-            if (difference.isResult()) {
-                return ValueText.parseResult(difference.impl());
-            }
         }
         return null;
     }

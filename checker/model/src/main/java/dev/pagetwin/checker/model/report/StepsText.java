@@ -269,7 +269,7 @@ public final class StepsText {
         String text(int number) {
             Counterexample.Step step = get(number);
             String expected = step.result().text();
-            String found = number == failingNumber ? cex.divergence().implResultOrElse(expected) : expected;
+            String found = number == failingNumber ? cex.divergence().implResult(expected) : expected;
             if (!found.equals(expected)) {
                 return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
             }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.ExceptionText;
@@ -19,46 +21,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One field in which specification and implementation differ.
  *
- * <p>The two values are text, as in a counterexample file, since a difference may have been read from such a file. Two
- * differences are equal if their places and values are equal, because a file records nothing else.
+ * <p>The two values are text, as in a counterexample file. Two differences are equal if their places and values are
+ * equal, because a file records nothing else.
  *
  * @param place the field, such as {@code page p0 / tags}; {@link #path} gives it as text
  * @param spec the specification's value
  * @param impl the implementation's value
- * @param implSymbols the symbols of the pages, addresses and slots in the implementation's value
- * @param exceptionType for a crash, the simple name of the exception's class. Empty if the implementation's value does
- *     not begin with a class name
- * @param showsForeignValue whether a page holds data or tags that the program did not store, whether or not a step has
- *     read them. A wrong 0 does not count
- * @param throwSite for an exception, the line that has thrown it. Null if that is not known, as for a difference that
- *     was read from a file
+ * @param mismatch what the two values mean, as data
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
-public record Difference(
-        StatePath place,
-        String spec,
-        String impl,
-        Set<String> implSymbols,
-        String exceptionType,
-        boolean showsForeignValue,
-        @Nullable ThrowSite throwSite) {
+public record Difference(StatePath place, String spec, String impl, Mismatch mismatch) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
     private static final String HEX_NUMBER = "[0-9a-f]+";
-    private static final String NON_ZERO_HEX_NUMBER = "[1-9a-f][0-9a-f]*";
-
-    /** A tag or a small value that a program has read. */
-    private static final String HEX_DIGIT = "[0-9a-f]";
 
     /** The class name with which the text of an exception begins, as in {@code IllegalStateException: no slot}. */
     private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
 
     /** The remark that a file may have after a tag: {@code in granule 7} or {@code (1 of 256 granules differs)}. */
     private static final Pattern GRANULE_REMARK = Pattern.compile(" in granule .*| \\(.* granules .*");
-
-    public Difference {
-        implSymbols = Collections.unmodifiableSet(new LinkedHashSet<>(implSymbols));
-    }
 
     // ---- reading the columns of a counterexample file
 
@@ -67,16 +48,24 @@ public record Difference(
         this(StatePath.read(path), spec, impl);
     }
 
-    /** A difference with values as a counterexample file has them. The other components are read from the values. */
+    /** A difference with values as a counterexample file has them. The {@link #mismatch} is read from the values. */
     public Difference(StatePath place, String spec, String impl) {
-        this(
-                place,
-                spec,
-                impl,
-                ObjectSymbols.in(impl),
-                readExceptionType(impl),
-                isForeignValue(place, withoutRemark(spec), withoutRemark(impl)),
- /* throwSite= */ null);
+        this(place, spec, impl, readMismatch(place, spec, impl));
+    }
+
+    private static Mismatch readMismatch(StatePath place, String spec, String impl) {
+        if (place.equals(StatePath.EXCEPTION)) {
+            return new Mismatch.Thrown(ObjectSymbols.in(impl), readExceptionType(impl), /* site= */ null);
+        }
+        if (place.equals(StatePath.RESULT)) {
+            Result expected = ValueText.parseResult(spec);
+            Result found = ValueText.parseResult(impl);
+            if (expected != null && found != null) {
+                return new Mismatch.WrongResult(expected, found);
+            }
+        }
+        boolean isForeign = isForeignValue(place, withoutRemark(spec), withoutRemark(impl));
+        return new Mismatch.WrongState(ObjectSymbols.in(impl), isForeign);
     }
 
     private static String readExceptionType(String value) {
@@ -90,10 +79,10 @@ public record Difference(
 
     // ---- building a difference in a running comparison
 
-    /** A difference that is no crash. */
+    /** A difference in the state. {@code implSymbols} names the pages, addresses and slots in {@code impl}. */
     static Difference of(StatePath place, String spec, String impl, Set<String> implSymbols) {
-        return new Difference(
-                place, spec, impl, implSymbols, /* exceptionType= */ "", isForeignValue(place, spec, impl), /* throwSite= */ null);
+        Mismatch mismatch = new Mismatch.WrongState(implSymbols, isForeignValue(place, spec, impl));
+        return new Difference(place, spec, impl, mismatch);
     }
 
     /** A difference whose {@code impl} has free text of the code under test, which is searched for symbols. */
@@ -101,33 +90,29 @@ public record Difference(
         return of(place, spec, impl, ObjectSymbols.in(impl));
     }
 
+    /** A difference in the result of the step. */
+    static Difference ofResult(Result expected, Result found) {
+        return new Difference(
+                StatePath.RESULT, expected.text(), found.text(), new Mismatch.WrongResult(expected, found));
+    }
+
     /** The difference for a crash. The exception's message is free text, which is searched for symbols. */
     static Difference ofException(Throwable e) {
         String text = ExceptionText.stableText(e);
-        return new Difference(
-                StatePath.EXCEPTION,
-                /* spec= */ "none",
-                text,
-                ObjectSymbols.in(text),
-                ExceptionText.stableType(e),
-                /* showsForeignValue= */ false, ThrowSites.find(e));
+        Mismatch thrown = new Mismatch.Thrown(ObjectSymbols.in(text), ExceptionText.stableType(e), ThrowSites.find(e));
+        return new Difference(StatePath.EXCEPTION, /* spec= */ "none", text, thrown);
+    }
+
+    /** The difference for an exception that has ended the progress check, which was taking the steps {@code place}. */
+    static Difference ofAbortedCheck(StatePath place, Throwable e) {
+        String text = "aborted by " + ExceptionText.stableText(e);
+        Mismatch thrown = new Mismatch.Thrown(ObjectSymbols.in(text), /* type= */ "", ThrowSites.find(e));
+        return new Difference(place, /* spec= */ "completed", text, thrown);
     }
 
     /** Returns a copy whose path has one more part in front, which has the given label. */
     Difference prefixedWith(String label) {
-        return new Difference(place.prefixedWith(label), spec, impl, implSymbols, exceptionType, showsForeignValue, throwSite);
-    }
-
-    /** Returns a copy whose values end in these remarks. */
-    Difference withRemarks(String onSpec, String onImpl) {
-        return new Difference(
-                place, spec + " " + onSpec, impl + " " + onImpl, implSymbols, exceptionType, showsForeignValue, throwSite);
-    }
-
-    /** Returns a copy with this {@link #throwSite}. */
-    @API(status = API.Status.INTERNAL)
-    public Difference withThrowSite(@Nullable ThrowSite site) {
-        return new Difference(place, spec, impl, implSymbols, exceptionType, showsForeignValue, site);
+        return new Difference(place.prefixedWith(label), spec, impl, mismatch);
     }
 
     // ---- queries
@@ -145,16 +130,31 @@ public record Difference(
     /** The {@link ObjectSymbols} of the pages, addresses and slots in the place and in the implementation's value. */
     public Set<String> symbols() {
         Set<String> symbols = new LinkedHashSet<>(place.symbols());
-        symbols.addAll(implSymbols);
+        symbols.addAll(mismatch.symbols());
         return symbols;
     }
 
     /** Whether the step has returned a wrong tag or value to the program. A wrong 0 does not count. */
     boolean returnsForeignValue() {
-        return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
+        return mismatch instanceof Mismatch.WrongResult result && result.isForeignValue();
     }
 
-    /** Computes {@link #showsForeignValue} from two values without remarks. */
+    /** Whether a page holds data or tags that the program did not store. A wrong 0 does not count. */
+    public boolean showsForeignValue() {
+        return mismatch instanceof Mismatch.WrongState state && state.isForeignValue();
+    }
+
+    /** For an exception, the simple name of its class. Empty for any other difference, or if the name is not shown. */
+    public String exceptionType() {
+        return mismatch instanceof Mismatch.Thrown thrown ? thrown.type() : "";
+    }
+
+    /** For an exception, the line that has thrown it. Null for any other difference, or if the line is not known. */
+    public @Nullable ThrowSite throwSite() {
+        return mismatch instanceof Mismatch.Thrown thrown ? thrown.site() : null;
+    }
+
+    /** Decides {@link #showsForeignValue} for two values without remarks, which have a digit for each tag. */
     private static boolean isForeignValue(StatePath place, String stored, String found) {
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
         if (!isContent || !found.matches(HEX_NUMBER) || found.length() != stored.length()) {
@@ -197,7 +197,7 @@ public record Difference(
             case "tags" -> owner + " should read tag " + spec + ", reads " + impl;
             case "data" -> owner + " should read value " + spec + ", reads " + impl;
             case "result" ->
-                spec.matches(HEX_DIGIT)
+                mismatch instanceof Mismatch.WrongResult result && result.expected() instanceof Result.Value
                         ? "the program should read " + spec + ", reads " + impl
                         : "the call should return " + spec + ", returns " + impl;
             case "exception" -> "it should not throw, throws " + impl;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.model.guard.LockRules;
@@ -110,7 +111,17 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     }
 
     /** The implementation's result of the step if it differs from the specification's, otherwise {@code specResult}. */
-    public String implResultOrElse(String specResult) {
+    public Result implResultOrElse(Result specResult) {
+        for (Difference difference : differences) {
+            if (difference.mismatch() instanceof Mismatch.WrongResult result) {
+                return result.found();
+            }
+        }
+        return specResult;
+    }
+
+    /** Like {@link #implResultOrElse}, as text. This also finds a result that is known only as text. */
+    public String implResult(String specResult) {
         return differences.stream()
                 .filter(Difference::isResult)
                 .map(Difference::impl)

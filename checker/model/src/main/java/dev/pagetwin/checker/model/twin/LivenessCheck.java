@@ -198,12 +198,9 @@ public final class LivenessCheck<S extends Object> {
      */
     private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
         StatePath subject = StatePath.named(appendSteps("next steps", stepsTaken));
-        Throwable failure = CaughtExceptions.findRealFailure(e);
-        String outcome = "aborted by " + ExceptionText.stableText(failure);
-        Difference difference = Difference.ofMessage(subject, /* spec= */ "completed", /* impl= */ outcome);
         return new Stall(
                 broken,
-                difference.withThrowSite(ThrowSites.find(failure)),
+                Difference.ofAbortedCheck(subject, CaughtExceptions.findRealFailure(e)),
                 /* isProven= */ true,
                 stepsOfLastAttempt.get());
     }

@@ -29,8 +29,8 @@ final class LongTags {
         String count = differing.length + " of " + (truncated ? "the first " : "") + granules + " granules " + verb;
         String specTag = difference.spec().substring(first, first + 1);
         String implTag = difference.impl().substring(first, first + 1);
-        return Difference.of(difference.place(), specTag, implTag, /* implSymbols= */ Set.of())
-                .withRemarks("in granule " + first, "(" + count + ")");
+        return new Difference(
+                difference.place(), specTag + " in granule " + first, implTag + " (" + count + ")", difference.mismatch());
     }
 
     /** See {@link Difference#hidesAmongEqualTags}. */

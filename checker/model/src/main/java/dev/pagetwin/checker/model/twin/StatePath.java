@@ -136,6 +136,12 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
         return new StatePath(longer, symbols, processes, /* isLeak= */ false);
     }
 
+    /** Returns a path of one part that prints as {@code text}, and concerns the same objects as this path. */
+    @API(status = API.Status.INTERNAL)
+    public StatePath printedAs(String text) {
+        return new StatePath(List.of(new Part(text, "")), symbols, processes, isLeak);
+    }
+
     /** The outermost part. */
     public Part first() {
         return parts.get(0);

@@ -227,8 +227,7 @@ public final class StepChecker {
     private List<Difference> differences(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         List<Difference> differences = new ArrayList<>();
         if (!implResult.equals(allowed.result())) {
-            differences.add(Difference.of(
-                    StatePath.RESULT, allowed.result().text(), implResult.text(), /* implSymbols= */ Set.of()));
+            differences.add(Difference.ofResult(allowed.result(), implResult));
         }
         if (compare != Compare.RESULTS) {
             differences.addAll(impl.differences(allowed.machine(), implAfter));

@@ -35,6 +35,14 @@ class LongTagsTest {
     }
 
     @Test
+    void aShortenedDifferenceStillKnowsOfAForeignTagInALaterGranule() {
+        Divergence raw = divergence("1" + "0".repeat(255), "02" + "0".repeat(254));
+        Difference stored = DivergenceSanitiser.sanitise(raw).differences().get(0);
+        assertEquals("0 (2 of 256 granules differ)", stored.impl());
+        assertTrue(stored.showsForeignValue());
+    }
+
+    @Test
     void keepsShortValues() {
         assertEquals(
                 "at step 3: page p0 should read tag 0010, reads 0000",

@@ -66,6 +66,7 @@ class DivergenceTest {
         Difference read = readBack(fresh);
         String name = fresh.toString();
         assertThat(fresh).isEqualTo(read).hasSameHashCodeAs(read);
+        assertThat(fresh.mismatch()).as(name).hasSameClassAs(read.mismatch());
         assertThat(fresh.symbols()).as(name).containsExactlyElementsOf(read.symbols());
         assertThat(fresh.showsForeignValue()).as(name).isEqualTo(read.showsForeignValue());
         assertThat(fresh.place().symbols())

@@ -87,7 +87,7 @@ final class CexPageSteps {
     private void addFailingStep(Counterexample.Step step, Divergence failure) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ true);
         String expected = step.result().text();
-        String found = failure.implResultOrElse(expected);
+        String found = failure.implResult(expected);
         // The two results are equal if the step has failed only because the states differ.
         listed.result = found.equals(expected) ? resultText(step.result()) : found + ", expected " + expected;
     }
