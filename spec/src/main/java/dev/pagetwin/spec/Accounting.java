@@ -29,7 +29,7 @@ public record Accounting(
         return new Accounting(
                 IdMap.of(m.bounds().pfns(), m::references),
                 IdMap.of(m.bounds().pfns(), m::mappings),
-                IdMap.of(m.bounds().slotIds(), m::swapCount),
+                IdMap.of(m.bounds().slotIds(), m::users),
                 IdMap.of(frames(m), frame -> storageUsers(m, frame)),
                 List.of());
     }
@@ -40,6 +40,6 @@ public record Accounting(
     }
 
     private static List<Pfn> frames(Machine m) {
-        return m.hasDynamicTagStorage() ? m.bounds().pfns() : List.of();
+        return m.managed() ? m.bounds().pfns() : List.of();
     }
 }

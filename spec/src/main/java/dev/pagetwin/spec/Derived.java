@@ -138,7 +138,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
      * caches, of LRU isolation, and of system calls and faults in progress. A pin and a PMD mapping each count once.
      */
     default int references(Pfn page) {
-        int byCachesAndIsolation = cacheAndLruReferences(page);
+        int byCachesAndIsolation = kept(page);
         int byMappings = mappingsOfFolio(page) - mappingsWithoutRef(page);
         int byPins = pinsOfFolio(page);
         int byCalls = 0;
@@ -169,7 +169,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     /** References held by the page cache, the swap cache (one per page) and LRU isolation. */
-    default int cacheAndLruReferences(Pfn page) {
+    default int kept(Pfn page) {
         Folio folio = free(page) ? null : folio(page);
         int bySwapCache = folio != null && folio.cached() ? folio.pages() : 0;
         // In the model, whoever locks a folio has also isolated it from the LRU.
@@ -181,7 +181,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     // ---- swap slots
 
     /** The slot's swap count: how many swap entries refer to it, in page tables and in the shmem file. */
-    default int swapCount(SlotId slot) {
+    default int users(SlotId slot) {
         return file().users(slot) + mms().sum(mm -> mm.users(slot));
     }
 

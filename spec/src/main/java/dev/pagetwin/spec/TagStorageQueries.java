@@ -54,7 +54,7 @@ public interface TagStorageQueries {
     List<Pfn> pagesOf(Pfn page);
 
     /** Whether tag storage is managed dynamically; if not, every page has fixed tag storage. */
-    default boolean hasDynamicTagStorage() {
+    default boolean managed() {
         return !bounds().regions().isEmpty();
     }
 
@@ -72,7 +72,7 @@ public interface TagStorageQueries {
     /** The tag storage block that contains the frame, or null if the frame is not tag storage. */
     default @Nullable Pfn blockAround(Pfn frame) {
         for (Region region : bounds().regions()) {
-            boolean isTagStorage = region.isTagPage(frame.index());
+            boolean isTagStorage = region.stores(frame.index());
             if (isTagStorage) {
                 return Pfn.of(region.block(frame.index()));
             }
@@ -82,13 +82,13 @@ public interface TagStorageQueries {
 
     /** Whether the page can be tagged: tag storage is fixed, or the page is a data page of a region. */
     default boolean taggable(Pfn page) {
-        return !hasDynamicTagStorage() || region(page) != null;
+        return !managed() || region(page) != null;
     }
 
     /** Whether the page has tag storage now. If not, the kernel must keep the page's tags elsewhere. */
     default boolean hasStorage(Pfn page) {
         boolean isSetAsideAtBoot = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
-        return !hasDynamicTagStorage() || isSetAsideAtBoot || page(page).reserved();
+        return !managed() || isSetAsideAtBoot || page(page).reserved();
     }
 
     /**
@@ -113,7 +113,7 @@ public interface TagStorageQueries {
     /** The frames of a block; empty if no block begins at this frame. */
     default List<Pfn> frames(Pfn block) {
         for (Region region : bounds().regions()) {
-            boolean beginsBlock = region.isTagPage(block.index()) && region.block(block.index()) == block.index();
+            boolean beginsBlock = region.stores(block.index()) && region.block(block.index()) == block.index();
             if (beginsBlock) {
                 return bounds().pfns().subList(block.index(), block.index() + region.blockPages());
             }
@@ -129,14 +129,14 @@ public interface TagStorageQueries {
     }
 
     /** The fault that is reserving tag storage, or null. At most one fault does so at a time. */
-    default Call.@Nullable Reserving reservationInProgress() {
+    default Call.@Nullable Reserving claim() {
         MmId mm = mms().first(space -> space.call() instanceof Call.Reserving);
         return mm != null && mms().at(mm).call() instanceof Call.Reserving call ? call : null;
     }
 
     /** Whether the reservation in progress covers this block. */
-    default boolean isBeingReserved(Pfn block) {
-        Call.Reserving reservation = reservationInProgress();
+    default boolean claimed(Pfn block) {
+        Call.Reserving reservation = claim();
         return reservation != null && blocks(reservation.page()).contains(block);
     }
 
@@ -156,8 +156,8 @@ public interface TagStorageQueries {
         return switch (bounds().profile().claim()) {
             case ALWAYS -> true;
             case WHEN_TAGGED ->
-                anyTaggedVma() || isBeingReserved(block) || !users(block).isEmpty();
-            case ON_DEMAND -> isBeingReserved(block) || !users(block).isEmpty();
+                anyTaggedVma() || claimed(block) || !users(block).isEmpty();
+            case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
         };
     }
 

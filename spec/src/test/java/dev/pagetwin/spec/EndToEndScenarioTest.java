@@ -434,7 +434,7 @@ class EndToEndScenarioTest {
                 .zapAll(B)
                 .shows(m -> m.alive(B), false)
                 .shows(m -> m.slot(S0).state(), SlotState.FREE)
-                .shows(m -> m.swapCount(S1), 1)
+                .shows(m -> m.users(S1), 1)
                 .shows(m -> m.free(P2), true)
                 .swapIn(A, V0, P3)
                 .readsTag(A, V0, OLD);
@@ -473,7 +473,7 @@ class EndToEndScenarioTest {
                 .then(new Zap(B))
                 .shows(m -> m.alive(B), false)
                 .shows(m -> m.mappings(P0), 1)
-                .shows(m -> m.swapCount(S0), 1)
+                .shows(m -> m.users(S0), 1)
                 .reuse(A, V0)
                 .stg(A, V0, NEW)
                 .swapIn(A, V1, P2)

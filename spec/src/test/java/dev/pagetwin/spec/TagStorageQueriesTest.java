@@ -53,7 +53,7 @@ class TagStorageQueriesTest {
     @Test
     void withoutRegionsEveryPageHasTagStorage() {
         Machine m = boot(Claim.ON_DEMAND, 10).machine();
-        assertThat(m.hasDynamicTagStorage()).isFalse();
+        assertThat(m.managed()).isFalse();
         assertThat(m.bounds().pfns())
                 .allMatch(m::hasStorage)
                 .noneMatch(m::unavailableForData)

@@ -61,7 +61,7 @@ final class MoveRuns extends PteRuns {
     private int moveByArrayCopy(int from, int to, int count, boolean swapped) {
         int alike = swapped
                 ? swapRunLength(ptes, from, count, ptes[from])
-                : presentRunLength(ptes, from, count, PteCodec.mappingBits(ptes[from]));
+                : presentRunLength(ptes, from, count, PteCodec.kind(ptes[from]));
         int movable = emptyRunLength(ptes, to, alike);
         addToStatistics(FastLoop.MOVE, movable);
         System.arraycopy(ptes, from, ptes, to, movable);
@@ -72,7 +72,7 @@ final class MoveRuns extends PteRuns {
     /** The number of consecutive PTEs whose valid, PROT_NONE, special and contiguous bits are as given. */
     private static int presentRunLength(long[] ptes, int at, int count, long mappingBits) {
         int i = 0;
-        while (i < count && PteCodec.mappingBits(ptes[at + i]) == mappingBits) {
+        while (i < count && PteCodec.kind(ptes[at + i]) == mappingBits) {
             i++;
         }
         return i;

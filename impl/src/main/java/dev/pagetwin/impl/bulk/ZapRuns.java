@@ -76,10 +76,10 @@ final class ZapRuns extends PteRuns {
      */
     private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special and contiguous.
-        long commonBits = PteCodec.mappingBits(ptes[at]);
+        long commonBits = PteCodec.kind(ptes[at]);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
-            if (PteCodec.mappingBits(pte) != commonBits) {
+            if (PteCodec.kind(pte) != commonBits) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);

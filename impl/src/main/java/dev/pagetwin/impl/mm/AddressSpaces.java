@@ -331,7 +331,7 @@ public final class AddressSpaces {
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
         long pte = ptes[mm * pagesPerMm + va];
-        return PteCodec.isYoung(pte) && (write ? PteCodec.isWritableAndDirty(pte) : PteCodec.isValid(pte));
+        return PteCodec.isYoung(pte) && (write ? PteCodec.permits(pte) : PteCodec.isValid(pte));
     }
 
     // ---- PMDs

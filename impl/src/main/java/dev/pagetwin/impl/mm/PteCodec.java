@@ -291,7 +291,7 @@ public final class PteCodec {
     }
 
     /** Whether hardware can write without a fault or a PTE update. */
-    public static boolean isWritableAndDirty(long pte) {
+    public static boolean permits(long pte) {
         return isValid(pte) && (pte & RDONLY) == 0;
     }
 
@@ -382,11 +382,11 @@ public final class PteCodec {
      * The valid, {@code PROT_NONE}, special and contiguous bits. A loop compares them with those of a run's first PTE,
      * to find where the run ends.
      */
-    public static long mappingBits(long pte) {
+    public static long kind(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT);
     }
 
-    /** Like {@link #mappingBits}, plus the bits that {@link #exposesTags} tests. */
+    /** Like {@link #kind}, plus the bits that {@link #exposesTags} tests. */
     public static long exposure(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT | ATTR_MASK | USER);
     }

@@ -17,7 +17,7 @@ final class CountInvariants {
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> m.slots()
                             .forEach((id, slot) ->
-                                    checks.expect(accounting.users().at(id) == m.swapCount(id), id))),
+                                    checks.expect(accounting.users().at(id) == m.users(id), id))),
 
             // _mapcount must match the page tables.
             Invariant.named("MapcountMatchesMappings")

@@ -102,7 +102,7 @@ final class DirtyPageInvariants {
     }
 
     private static boolean hasSwapEntries(Machine m, SlotId slot) {
-        return m.swapCount(slot) > 0;
+        return m.users(slot) > 0;
     }
 
     /** Whether a PTE or a migration entry refers to the page. */

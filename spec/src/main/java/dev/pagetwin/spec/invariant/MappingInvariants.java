@@ -111,7 +111,7 @@ final class MappingInvariants {
     private static void checkShmemSlots(Machine m, Checks checks) {
         m.file().entries().forEach((offset, entry) -> {
             if (entry instanceof FileEntry.Swapped swapped) {
-                int swapCount = m.swapCount(swapped.slot());
+                int swapCount = m.users(swapped.slot());
                 checks.expect(swapCount == 1, offset);
             }
         });

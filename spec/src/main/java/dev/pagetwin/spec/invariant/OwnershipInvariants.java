@@ -79,7 +79,7 @@ final class OwnershipInvariants {
                                 // The owners are the slot's swap entries. If the slot has a page in the swap cache, the
                                 // PTEs of that page are owners too.
                                 Pfn cached = m.cachedAt(entry.slot());
-                                int owners = cached == null ? m.swapCount(entry.slot()) : countOwners(m, cached);
+                                int owners = cached == null ? m.users(entry.slot()) : countOwners(m, cached);
                                 checks.expect(owners == 1, mm, va);
                             }
                         });
@@ -134,6 +134,6 @@ final class OwnershipInvariants {
     /** The number of PTEs, migration entries and swap entries for the page. */
     private static int countOwners(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
-        return countMappings(m, page) + (slot == null ? 0 : m.swapCount(slot));
+        return countMappings(m, page) + (slot == null ? 0 : m.users(slot));
     }
 }

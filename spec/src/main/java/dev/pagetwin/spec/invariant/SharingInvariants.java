@@ -162,7 +162,7 @@ final class SharingInvariants {
     private static boolean hasSwapEntry(Machine m, Pfn page) {
         for (Pfn subpage : m.pagesOf(page)) {
             SlotId slot = m.slotOf(subpage);
-            if (slot != null && m.swapCount(slot) > 0) {
+            if (slot != null && m.users(slot) > 0) {
                 return true;
             }
         }

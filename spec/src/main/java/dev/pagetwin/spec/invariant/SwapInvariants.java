@@ -11,7 +11,7 @@ import java.util.Objects;
 
 /**
  * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry
- * ({@code m.swapCount} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap
+ * ({@code m.users} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap
  * cache ({@code m.claimed}).
  *
  * <p>In each declaration, {@code harm} is the damage that a violation has done, and {@code risk} the damage that may
@@ -64,7 +64,7 @@ final class SwapInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.slots().forEach((id, slot) -> {
                             if (slot.state() == SlotState.IN_USE) {
-                                checks.expect(m.swapCount(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
+                                checks.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
                             }
                         });
                     }),

@@ -47,11 +47,11 @@ final class TagStateInvariants {
      */
     private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
         boolean savesAtWriteback = m.bounds().profile().save() == Profile.SaveAt.WRITEBACK;
-        return m.swapCount(slot) > 0 || (savesAtWriteback && m.mappings(page) > 0);
+        return m.users(slot) > 0 || (savesAtWriteback && m.mappings(page) > 0);
     }
 
     /** A page reserves RAM for its tags only if the kernel manages that RAM, and has not set it all aside at boot. */
     private static boolean canPagesReserveStorage(Machine m) {
-        return m.hasDynamicTagStorage() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
+        return m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
     }
 }

@@ -73,7 +73,7 @@ final class TagStorageInvariants {
     private TagStorageInvariants() {}
 
     private static void checkTaggedPtes(Machine m, Checks checks) {
-        boolean isStorageDynamic = m.hasDynamicTagStorage();
+        boolean isStorageDynamic = m.managed();
         PteWalker.present(m, (mm, va, pte, expectedContent) -> {
             if (isStorageDynamic && pte.exposesTags()) {
                 checks.expect(m.hasStorage(pte.page()), mm, va);
@@ -115,7 +115,7 @@ final class TagStorageInvariants {
     }
 
     private static void checkLargeFolios(Machine m, Checks checks) {
-        boolean isStorageDynamic = m.hasDynamicTagStorage();
+        boolean isStorageDynamic = m.managed();
         m.folios().forEach((head, folio) -> {
             if (isStorageDynamic && folio.large()) {
                 checks.expect(hasUniformStorage(m, head), head);

@@ -55,7 +55,7 @@ public final class TagSaveFailures {
             return true;
         }
         // Only the page's own slot is in use. If it has a swap count, an earlier unmap may have saved tags for it.
-        return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.swapCount(slot) > 0);
+        return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
     }
 
     /** Returns the operation, changed so that its tag allocation fails exactly if the design has reported ENOMEM. */

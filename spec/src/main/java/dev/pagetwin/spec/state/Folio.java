@@ -77,7 +77,7 @@ public record Folio(
     }
 
     /** Whether migration has allocated a destination, and that destination has not replaced the folio yet. */
-    public boolean hasPendingDestination() {
+    public boolean copyUncommitted() {
         return to != null && !to.moved();
     }
 
@@ -109,7 +109,7 @@ public record Folio(
     }
 
     /** A copy with this migration destination; null for none. */
-    public Folio withDestination(@Nullable Destination value) {
+    public Folio withTo(@Nullable Destination value) {
         return new Folio(order, lock, value, dirty, writeback, slot, lazyFree, ksm);
     }
 
@@ -132,7 +132,7 @@ public record Folio(
     }
 
     /** This folio as a KSM page. */
-    public Folio asKsmPage() {
+    public Folio merged() {
         return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, /* ksm= */ true);
     }
 

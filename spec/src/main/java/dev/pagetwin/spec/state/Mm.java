@@ -83,7 +83,7 @@ public record Mm(
     }
 
     /** The first address of the PMD mapping that covers {@code va}, or null if none does. */
-    public @Nullable Va pmdStartOf(Va va) {
+    public @Nullable Va leafOf(Va va) {
         // Search downwards for the nearest PMD mapping. Only that mapping can cover the address.
         for (int i = va.index(); i >= 0 && !leaves.isEmpty(); i--) {
             Leaf leaf = leaves.get(Va.of(i));
@@ -96,12 +96,12 @@ public record Mm(
 
     /** Whether a PMD mapping covers the address. During a migration, the mapping stands for a PMD migration entry. */
     public boolean pmdMapped(Va va) {
-        return pmdStartOf(va) != null;
+        return leafOf(va) != null;
     }
 
     /** All pages of the PMD mapping at the address, or only this page if there is none. */
     public List<Va> pagesAt(Va va) {
-        Va first = pmdStartOf(va);
+        Va first = leafOf(va);
         if (first == null) {
             return List.of(va);
         }

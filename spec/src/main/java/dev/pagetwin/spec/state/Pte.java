@@ -61,7 +61,7 @@ public sealed interface Pte
         }
 
         /** This PTE made clean and young, so that PTEs can be compared without regard to those two bits. */
-        public Present cleanAndYoung() {
+        public Present unmarked() {
             return new Present(page, prot, tagged, /* dirty= */ false, AccessFlag.YOUNG, waits);
         }
 

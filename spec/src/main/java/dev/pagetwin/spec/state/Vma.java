@@ -63,7 +63,7 @@ public record Vma(
     }
 
     /** Whether fork copies this VMA's PTEs. For a shared VMA it does not: the child faults the pages in later. */
-    public boolean forkCopiesPtes() {
+    public boolean copied() {
         return !shared() && !dontCopy && !wipeOnFork;
     }
 

@@ -114,7 +114,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     }
 
     /** Whether the page is one of this region's tag pages. */
-    public boolean isTagPage(int page) {
+    public boolean stores(int page) {
         return page >= tagStart && page < tagStart + tagPages;
     }
 

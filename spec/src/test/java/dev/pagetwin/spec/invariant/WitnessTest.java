@@ -373,13 +373,13 @@ class WitnessTest {
                         "DestinationHasOneSource",
                         "the source forgot it",
                         MIGRATION_COPY,
-                        m -> m.withFolio(P0, m.folio(P0).withDestination(null))),
+                        m -> m.withFolio(P0, m.folio(P0).withTo(null))),
                 state(
                         "DestinationHasOneSource",
                         "two pages go to one frame",
                         MIGRATION_COPY.tagged(A, V1, P2).then(new Migrate.Isolate(P2)),
                         m -> m.withFolio(
-                                P2, m.folio(P2).withDestination(m.folio(P0).to())),
+                                P2, m.folio(P2).withTo(m.folio(P0).to())),
                         "FolioIsWellFormed"),
                 state(
                         "WritablePageHasOneOwner",

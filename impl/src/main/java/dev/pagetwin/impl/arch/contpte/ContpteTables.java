@@ -144,7 +144,7 @@ public class ContpteTables extends FoldingPageTables {
         for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
             long word = readRaw(mm, i);
             boolean hasSameAccess = PteCodec.prot(word) == PteCodec.prot(pte)
-                    && PteCodec.isWritableAndDirty(word) == PteCodec.isWritableAndDirty(pte);
+                    && PteCodec.permits(word) == PteCodec.permits(pte);
             boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
             boolean lacksYoung = PteCodec.isYoung(pte) && !PteCodec.isYoung(word);
             if (!hasSameAccess || lacksDirty || lacksYoung) {

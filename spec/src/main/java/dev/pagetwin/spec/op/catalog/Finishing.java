@@ -104,14 +104,14 @@ public final class Finishing {
             return isInBlockToReserve(m, isolate.page());
         }
         if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
-            return m.reservationInProgress() != null;
+            return m.claim() != null;
         }
         return !givesUp(step) || isOutOfMemory(m);
     }
 
     /** Whether a reservation is in progress, and the page lies in the block of tag storage that it needs next. */
     private static boolean isInBlockToReserve(Machine m, Pfn page) {
-        Call.Reserving reservation = m.reservationInProgress();
+        Call.Reserving reservation = m.claim();
         return reservation != null && Objects.equals(reservation.next(), m.blockAround(page));
     }
 

@@ -167,7 +167,7 @@ final class BulkSwap extends BulkSteps {
     /** Frees the slot if it has a page in the swap cache, but no swap entry refers to it any more. */
     private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
-        if (cached != null && machine().swapCount(slot) == 0) {
+        if (cached != null && machine().users(slot) == 0) {
             tryStep(new FreeSwap(cached));
         }
     }

@@ -172,7 +172,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
     private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
-            if (va.index() >= from && m.mm(mm).vmas().at(va).forkCopiesPtes()) {
+            if (va.index() >= from && m.mm(mm).vmas().at(va).copied()) {
                 return m.withCall(mm, new Forking(child, va));
             }
         }

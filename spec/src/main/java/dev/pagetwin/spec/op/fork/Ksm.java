@@ -63,7 +63,7 @@ public final class Ksm {
             }
             Pte.Present readOnly = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
             // The folio counts as a KSM page from now on, although no other PTE has been merged into it yet.
-            return Outcome.ok(m.withFolio(page, folio.withDirty(true).asKsmPage())
+            return Outcome.ok(m.withFolio(page, folio.withDirty(true).merged())
                     .withExclusive(page, false)
                     .withPte(mm, va, readOnly));
         }

@@ -60,7 +60,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         }
         // With dynamic tag storage, a tagged folio would first need RAM to be reserved for its tags. That is not
         // modelled for a collapse, so a tagged VMA is rejected.
-        if (m.hasDynamicTagStorage() && m.mm(mm).vmas().at(va).mte()) {
+        if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
             return NOT_TAGGABLE;
         }
         List<Pfn> sources = sources(m, mm, va, order);

@@ -54,7 +54,7 @@ public final class Migrate {
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
-            boolean isUnreferenced = Folios.mappingReferences(m, page) == 0 && m.cacheAndLruReferences(page) == 0;
+            boolean isUnreferenced = Folios.mappingReferences(m, page) == 0 && m.kept(page) == 0;
             return isUnreferenced ? NOT_MAPPED : null;
         }
 
@@ -112,7 +112,7 @@ public final class Migrate {
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
-            if (m.folio(page).hasPendingDestination()) { // that destination must be used
+            if (m.folio(page).copyUncommitted()) { // that destination must be used
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }
             return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
@@ -123,9 +123,9 @@ public final class Migrate {
             if (to == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            boolean isAllocated = m.folio(page).hasPendingDestination();
+            boolean isAllocated = m.folio(page).copyUncommitted();
             Machine out = isAllocated ? m : new MigrateAlloc(page, to).step(m).machine();
-            Folio source = m.folio(page).withDestination(new Destination(to, /* moved= */ false));
+            Folio source = m.folio(page).withTo(new Destination(to, /* moved= */ false));
             return Outcome.ok(Folios.copyPages(out, page, to).withFolio(page, source));
         }
     }
@@ -151,12 +151,12 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Folio folio = m.folio(page);
-            if (busy || m.references(page) > m.cacheAndLruReferences(page)) {
+            if (busy || m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EAGAIN, m);
             }
             Pfn to = folio.destination();
             Folio destination = m.folio(to).inPlaceOf(folio); // takes over the source's flags and swap slot
-            Folio old = folio.withDirty(false).withSlot(null).withDestination(new Destination(to, /* moved= */ true));
+            Folio old = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, destination)
                     .withFolio(page, old)
                     .withFile(m.file().replaced(page, to))); // a shmem page is replaced in the page cache too
@@ -174,7 +174,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Folio folio = m.folio(page);
-            return Outcome.ok(unlockAndPut(m.withFolio(page, folio.withDestination(null)), folio.destination()));
+            return Outcome.ok(unlockAndPut(m.withFolio(page, folio.withTo(null)), folio.destination()));
         }
     }
 
@@ -211,7 +211,7 @@ public final class Migrate {
             if (rejection != null) {
                 return rejection;
             }
-            if (m.folio(page).hasPendingDestination()) {
+            if (m.folio(page).copyUncommitted()) {
                 return NOT_MOVED;
             }
             return Folios.migrationEntries(m, page) > 0 ? STILL_MIGRATING : null;
@@ -238,12 +238,12 @@ public final class Migrate {
         if (m.folio(page).moved()) {
             return MOVED;
         }
-        return m.folio(page).hasPendingDestination() ? null : NOT_COPIED;
+        return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 
     /** Unlocks the folio, forgets its destination, and frees it if it has no references. */
     private static Machine unlockAndPut(Machine m, Pfn page) {
-        Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withDestination(null);
+        Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withTo(null);
         return Release.put(m.withFolio(page, unlocked), page);
     }
 }

@@ -45,6 +45,6 @@ public record MigrateAlloc(Pfn page, Pfn to) implements Op {
         Folio source = m.folio(page);
         Folio destination = Folio.of(source.order()).withLock(FolioLock.DESTINATION);
         Machine out = TagStorageUse.allocateFolio(m, to, destination, TagStorageUse.needsTaggableDestination(m, page));
-        return Outcome.ok(out.withFolio(page, source.withDestination(Destination.allocated(to))));
+        return Outcome.ok(out.withFolio(page, source.withTo(Destination.allocated(to))));
     }
 }

@@ -45,7 +45,7 @@ public final class Folios {
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
     public static int swapCount(Machine m, Pfn page) {
-        return sum(m, page, subpage -> m.swapCount(slot(m, subpage)));
+        return sum(m, page, subpage -> m.users(slot(m, subpage)));
     }
 
     /** Adds up a number over all pages of the folio. */

@@ -35,7 +35,7 @@ public final class MigrationEntries {
         if (!m.mm(mm).vmas().has(va)) {
             return Rejection.NOT_MAPPED;
         }
-        if (m.folio(entry.page()).hasPendingDestination()) {
+        if (m.folio(entry.page()).copyUncommitted()) {
             return Rejection.NOT_MOVED;
         }
         return Mapping.waitsForTags(m, pteAfterMigration(m, mm, va, entry));

@@ -34,7 +34,7 @@ public final class PmdMappings {
      * dirty.
      */
     public static Machine split(Machine m, MmId mm, Va va) {
-        Va first = m.mm(mm).pmdStartOf(va);
+        Va first = m.mm(mm).leafOf(va);
         Pte.Present pmd = first == null ? null : m.mm(mm).present(first);
         Machine out = asPtes(m, mm, va);
         return pmd != null && pmd.dirty()
@@ -47,7 +47,7 @@ public final class PmdMappings {
      * not dirty the folio. That suits a caller that is about to unmap all the pages.
      */
     public static Machine asPtes(Machine m, MmId mm, Va va) {
-        Va first = m.mm(mm).pmdStartOf(va);
+        Va first = m.mm(mm).leafOf(va);
         return first == null ? m : m.withMm(mm, m.mm(mm).withoutLeaf(first));
     }
 

@@ -64,7 +64,7 @@ public final class PteBatch {
      * dirty bits, and also the write bit unless {@code compareWriteBit} is set.
      */
     private static Pte.Present comparableBits(Pte.Present entry, boolean compareWriteBit) {
-        Pte.Present youngAndClean = entry.cleanAndYoung();
+        Pte.Present youngAndClean = entry.unmarked();
         boolean dropsWriteBit = !compareWriteBit && entry.prot().writable();
         return dropsWriteBit ? youngAndClean.withProt(Prot.RO) : youngAndClean;
     }

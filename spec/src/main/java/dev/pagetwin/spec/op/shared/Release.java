@@ -31,7 +31,7 @@ public final class Release {
 
     private static Machine swapFree(Machine m, SlotId slot, boolean skipsSlotCache) {
         // A slot stays in use for a swap entry, a swap cache page, or a fault that bypasses the swap cache to read it.
-        if (m.swapCount(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
+        if (m.users(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
             return m;
         }
         // Linux invalidates the tags later, when the slot leaves the swap slot cache. The model can do so now, because
@@ -45,7 +45,7 @@ public final class Release {
      * no swap entry refers to any of its slots, the slots skip the swap slot cache.
      */
     static Machine putSwapFolio(Machine m, SlotId first, int pages) {
-        boolean freesWholeFolio = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.swapCount(first.plus(i)) == 0);
+        boolean freesWholeFolio = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
         Machine out = m;
         for (int i = 0; i < pages; i++) {
             out = freesWholeFolio

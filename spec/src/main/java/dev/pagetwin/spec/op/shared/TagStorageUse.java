@@ -10,7 +10,7 @@ import java.util.Objects;
 /**
  * Helpers for page allocation and PTE installation under dynamic tag storage. <em>Tag storage</em> is the RAM that
  * holds memory tags. Each page's tags have a fixed place in it, in one <em>block</em>. With dynamic tag storage
- * ({@code m.hasDynamicTagStorage()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every
+ * ({@code m.managed()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every
  * page always has its tag storage.
  *
  * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible.
@@ -24,7 +24,7 @@ public final class TagStorageUse {
      */
     public static Machine allocateFolio(Machine m, Pfn page, Folio folio, boolean tagged) {
         Machine out = m.withFolio(page, folio);
-        return tagged && m.hasDynamicTagStorage() && canReserveNow(out, page) ? out.withStorage(page) : out;
+        return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
     /** Whether the folio's blocks can be reserved without waiting. */
@@ -37,7 +37,7 @@ public final class TagStorageUse {
     /** Whether the block holds tags already, or else holds no data and is not being reserved by another task. */
     private static boolean isReadyForTags(Machine m, Pfn block) {
         boolean holdsTags = !m.users(block).isEmpty();
-        return holdsTags || (!m.isBeingReserved(block) && m.empty(block));
+        return holdsTags || (!m.claimed(block) && m.empty(block));
     }
 
     /**
@@ -62,7 +62,7 @@ public final class TagStorageUse {
      * rule, a page that is migrated in order to get tags could move from one untaggable frame to another forever.
      */
     public static boolean needsTaggableDestination(Machine m, Pfn page) {
-        return m.hasDynamicTagStorage()
+        return m.managed()
                 && m.pagesOf(page).stream()
                         .anyMatch(subpage ->
                                 m.page(subpage).tagged() || m.page(subpage).reserved() || inTaggedVma(m, subpage));

@@ -160,7 +160,7 @@ public final class Pageout {
         @Override
         public Outcome step(Machine m) {
             // Any reference besides those of the page cache and of LRU isolation is an extra one.
-            if (m.references(page) > m.cacheAndLruReferences(page)) {
+            if (m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
             Offset off = Guards.guaranteed(m.file().offsetOf(page)); // the locked page is still in the file

@@ -24,7 +24,7 @@ public final class SlotReads {
 
     /** Returns null if the slot can be read, and otherwise the reason why not. */
     public static @Nullable Rejection canReadSlot(Machine m, SlotId slot) {
-        int swapCount = m.swapCount(slot);
+        int swapCount = m.users(slot);
         if (swapCount == 0) {
             return SLOT_UNUSED;
         }
@@ -36,7 +36,7 @@ public final class SlotReads {
 
     /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
     public static boolean bypassesSwapCache(Machine m, SlotId slot) {
-        return m.bounds().profile().device() == Device.SYNC && m.swapCount(slot) == 1;
+        return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
     }
 
     /**

@@ -48,7 +48,7 @@ final class StorageFaults {
 
     /** Whether some fault is reserving tag storage, and so holds the mutex. */
     static boolean isMutexHeld(Machine m) {
-        return m.reservationInProgress() != null;
+        return m.claim() != null;
     }
 
     /** Whether the block that the fault reserves next holds no data. */

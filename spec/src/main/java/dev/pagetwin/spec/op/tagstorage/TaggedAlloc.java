@@ -87,7 +87,7 @@ public final class TaggedAlloc {
         if (afterAllocation.hasStorage(page)) { // there is nothing to wait for
             return HAS_STORAGE;
         }
-        boolean anotherTaskIsReserving = m.reservationInProgress() != null;
+        boolean anotherTaskIsReserving = m.claim() != null;
         return anotherTaskIsReserving ? STORAGE_LOCKED : null;
     }
 

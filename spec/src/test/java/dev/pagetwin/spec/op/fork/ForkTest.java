@@ -69,7 +69,7 @@ class ForkTest extends PathTest {
     void aSwapEntryIsOneMoreUserOfItsSlot() {
         Machine m = SWAPPED.fork(A, B).machine();
 
-        assertThat(m.swapCount(S0)).isEqualTo(2);
+        assertThat(m.users(S0)).isEqualTo(2);
         assertThat(m.mm(B).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ false));
         assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.mm(A).ghost().at(V0));
     }
@@ -83,7 +83,7 @@ class ForkTest extends PathTest {
     @Test
     void aPteThatReclaimTakesInBetweenIsCopiedAsASwapEntry() {
         Machine m = FORKING.addToSwap(P0, S0).unmap(A, V0).then(ENTRY).machine();
-        assertThat(m.swapCount(S0)).isEqualTo(2);
+        assertThat(m.users(S0)).isEqualTo(2);
         assertThat(m.mappings(P0)).isZero();
     }
 
@@ -105,7 +105,7 @@ class ForkTest extends PathTest {
 
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mm(B).call()).isEqualTo(new Zapping(V0, Va.of(2), ZapReason.EXIT));
-        assertThat(m.swapCount(S0)).isEqualTo(1);
+        assertThat(m.users(S0)).isEqualTo(1);
     }
 
     @Test

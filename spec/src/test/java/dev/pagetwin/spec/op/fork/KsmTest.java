@@ -80,7 +80,7 @@ class KsmTest extends PathTest {
                 .then(new Reclaim.Writeback(P1, Op.Alloc.OK))
                 .then(new Reclaim.Drop(P1, /* busy= */ false))
                 .machine();
-        assertThat(m.swapCount(S0)).isEqualTo(2);
+        assertThat(m.users(S0)).isEqualTo(2);
     }
 
     @Test

@@ -116,7 +116,7 @@ class PmdTest extends PathTest {
         assertThat(m.page(P1).exclusive()).isFalse();
         Machine pinned = PINNED.then(new Migrate.Isolate(P0)).then(FREEZE).machine();
         assertThat(pinned.mm(A).present(V0)).isNotNull();
-        assertThat(pinned.mm(A).pmdStartOf(V0)).isNull();
+        assertThat(pinned.mm(A).leafOf(V0)).isNull();
     }
 
     // ---- whole and in part
@@ -141,23 +141,23 @@ class PmdTest extends PathTest {
         s.rejects(new Mprotect.ClearTags(A), Rejection.PMD_MAPPED);
         Machine m = s.then(new Mprotect.ChangePte(A)).readsTag(A, V1, 0).machine();
         assertThat(m.page(P1).tagState()).isEqualTo(TagState.TAGGED);
-        assertThat(m.mm(A).pmdStartOf(V1)).isEqualTo(V0);
+        assertThat(m.mm(A).leafOf(V1)).isEqualTo(V0);
         assertThat(m.mm(A).call()).isNull();
     }
 
     @Test
     void aPartialMprotectSplitsThePmdFirst() {
         Machine m = PLAIN.protect(A, V1, Prot.RW, true).machine();
-        assertThat(m.mm(A).pmdStartOf(V0)).isNull();
+        assertThat(m.mm(A).leafOf(V0)).isNull();
         assertThat(m.page(P0).tagged()).isFalse();
         assertThat(m.page(P1).tagged()).isTrue();
     }
 
     @Test
     void aPartialCallWithoutEffectDoesNotSplitThePmd() {
-        assertThat(HUGE_PAGE.then(new Munlock(A, V1, 1)).machine().mm(A).pmdStartOf(V1))
+        assertThat(HUGE_PAGE.then(new Munlock(A, V1, 1)).machine().mm(A).leafOf(V1))
                 .isEqualTo(V0);
-        assertThat(HUGE_PAGE.then(new Mlock(A, V1, 1)).machine().mm(A).pmdStartOf(V1))
+        assertThat(HUGE_PAGE.then(new Mlock(A, V1, 1)).machine().mm(A).leafOf(V1))
                 .isNull();
     }
 
@@ -165,7 +165,7 @@ class PmdTest extends PathTest {
     void mremapKeepsAPmdOnlyIfAligned() {
         Scenario moved = HUGE_PAGE.then(new Mremap(A, V0, 2, 2, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).leaves().at(V2)).isEqualTo(HUGE);
-        assertThat(moved.machine().mm(A).pmdStartOf(V0)).isNull();
+        assertThat(moved.machine().mm(A).leafOf(V0)).isNull();
         moved.reads(A, V3, 4).readsTag(A, V3, 6).shows(m -> m.mm(A).call(), null);
         Machine part = HUGE_PAGE.then(new Mremap(A, V1, 1, 1, V3)).machine();
         assertThat(part.mm(A).leaves().isEmpty()).isTrue();
@@ -208,7 +208,7 @@ class PmdTest extends PathTest {
     void forkSharesAMigrationEntryReadOnly() {
         Machine m = MIGRATING.fork(A, B).machine();
         assertThat(m.mm(B).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.READ, /* dirty= */ true));
-        assertThat(m.mm(B).pmdStartOf(V1)).isEqualTo(V0);
+        assertThat(m.mm(B).leafOf(V1)).isEqualTo(V0);
     }
 
     @Test
@@ -219,7 +219,7 @@ class PmdTest extends PathTest {
         Scenario copied = SHARED.then(SPLIT)
                 .then(new Cow.Copy(A, V0, P2, /* busy= */ false))
                 .then(new Cow.Map(A));
-        readsAll(copied).readsTag(B, V0, 5).shows(m -> m.mm(B).pmdStartOf(V0), V0);
+        readsAll(copied).readsTag(B, V0, 5).shows(m -> m.mm(B).leafOf(V0), V0);
     }
 
     @Test
@@ -264,7 +264,7 @@ class PmdTest extends PathTest {
         Scenario moved = MIGRATING.migrateTo(P0, P2).then(REMAP).then(new Migrate.Finish(P0));
         readsAll(moved)
                 .shows(m -> m.mm(A).presentAt(V1).page(), P3)
-                .shows(m -> m.mm(A).pmdStartOf(V1), V0);
+                .shows(m -> m.mm(A).leafOf(V1), V0);
         assertThat(moved.machine().page(P3).exclusive()).isTrue();
         assertThat(moved.machine().references(P2)).isEqualTo(1);
     }

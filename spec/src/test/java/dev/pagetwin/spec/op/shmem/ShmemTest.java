@@ -294,7 +294,7 @@ class ShmemTest extends PathTest {
         Machine m = WRITTEN.machine();
         assertThat(m.file().swapped(O0)).isEqualTo(S0);
         assertThat(m.cachedAt(S0)).isEqualTo(P0);
-        assertThat(m.swapCount(S0)).isEqualTo(1);
+        assertThat(m.users(S0)).isEqualTo(1);
         assertThat(m.references(P0)).isEqualTo(2);
         assertThat(m.folio(P0).lock()).isEqualTo(FolioLock.RECLAIM);
     }

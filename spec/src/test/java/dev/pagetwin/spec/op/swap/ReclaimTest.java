@@ -82,7 +82,7 @@ class ReclaimTest extends PathTest {
     void unmapInstallsASwapEntryThatUsesTheSlot() {
         Machine m = UNMAPPED.machine();
         assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
-        assertThat(m.swapCount(S0)).isEqualTo(1);
+        assertThat(m.users(S0)).isEqualTo(1);
         assertThat(m.mappings(P0)).isZero();
     }
 

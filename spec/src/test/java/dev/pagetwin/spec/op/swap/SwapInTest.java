@@ -152,7 +152,7 @@ class SwapInTest extends PathTest {
         Scenario claimed = staleClaim();
         Machine m = claimed.fails(MAP, Errno.EAGAIN).machine();
         assertThat(m.claimed(S0)).isFalse();
-        assertThat(m.swapCount(S0)).isEqualTo(1);
+        assertThat(m.users(S0)).isEqualTo(1);
         assertThat(m.free(P2)).isTrue();
     }
 

@@ -68,7 +68,7 @@ class SwapoffTest extends PathTest {
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));
         assertThat(m.mm(A).presentAt(V0))
                 .isEqualTo(new Pte.Present(P1, Prot.RO, /* tagged= */ true, /* dirty= */ false));
-        assertThat(m.swapCount(S0)).isZero();
+        assertThat(m.users(S0)).isZero();
         assertThat(m.cachedAt(S0)).isEqualTo(P1);
     }
 

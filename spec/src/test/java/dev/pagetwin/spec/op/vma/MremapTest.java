@@ -98,7 +98,7 @@ class MremapTest extends PathTest {
         Scenario moved = SWAPPED.then(MOVE).then(ENTRY);
 
         assertThat(moved.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
-        assertThat(moved.machine().swapCount(S0)).isEqualTo(1);
+        assertThat(moved.machine().users(S0)).isEqualTo(1);
         moved.swapIn(A, V1, P1).then(new Ldg(A, V1, 0), new Result.Value(6));
     }
 
@@ -174,7 +174,7 @@ class MremapTest extends PathTest {
     @Test
     void aSwapEntryAtTheDestinationFreesItsSlot() {
         Machine m = TAKEN.swapOut(A, V1, S0).then(MOVE).then(CLEAR).then(ENTRY).machine();
-        assertThat(m.swapCount(S0)).isZero();
+        assertThat(m.users(S0)).isZero();
     }
 
     @Test

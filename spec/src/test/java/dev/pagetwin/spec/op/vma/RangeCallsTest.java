@@ -116,7 +116,7 @@ class RangeCallsTest extends PathTest {
         Machine m = s.fork(A, B).then(new Fault(B, V0, /* write= */ true, P0)).machine();
 
         assertThat(m.page(P0).tags()).isEqualTo(m.zeroContent().tags());
-        assertThat(m.swapCount(S0)).isOne();
+        assertThat(m.users(S0)).isOne();
         assertThat(m.mm(B).vmas().at(V0).wipeOnFork()).isTrue();
     }
 

@@ -58,7 +58,7 @@ class ZapTest extends PathTest {
         Scenario shared = OWNER.swapOut(A, V0, S0).fork(A, B);
         Machine m = shared.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.slot(S0)).isEqualTo(shared.machine().slot(S0));
-        assertThat(m.swapCount(S0)).isEqualTo(1);
+        assertThat(m.users(S0)).isEqualTo(1);
     }
 
     @Test
@@ -75,7 +75,7 @@ class ZapTest extends PathTest {
         Scenario half = OWNER.fork(A, B).addToSwap(P0, S0).unmap(A, V0).putback(P0);
         Machine m = half.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.cachedAt(S0)).isEqualTo(P0);
-        assertThat(m.swapCount(S0)).isZero();
+        assertThat(m.users(S0)).isZero();
         assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_USE);
     }
 

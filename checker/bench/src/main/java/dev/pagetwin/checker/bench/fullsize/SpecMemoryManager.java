@@ -209,7 +209,7 @@ final class SpecMemoryManager implements MemoryManager {
             // The data and tags that a swap-in from this slot would give.
             Page saved = ReportedMachine.content(machine, swap.slot());
             byte[] tags = saved.tagged() ? toBytes(saved.tags()) : null;
-            return MappingText.swapEntry(swap.exclusive(), machine.swapCount(swap.slot()), saved.data(), tags);
+            return MappingText.swapEntry(swap.exclusive(), machine.users(swap.slot()), saved.data(), tags);
         }
         if (entry instanceof Pte.Present present) {
             Page page = machine.page(present.page());

@@ -81,7 +81,7 @@ final class NearbyFramesAndSlots {
             }
         }
         machine.bounds().slotIds().stream()
-                .filter(slot -> !isFree(slot) && machine.swapCount(slot) == 0)
+                .filter(slot -> !isFree(slot) && machine.users(slot) == 0)
                 .limit(MAX_EXTRA_VALUES)
                 .forEach(slots::add);
         for (SwapDeviceId device : machine.bounds().deviceIds()) {

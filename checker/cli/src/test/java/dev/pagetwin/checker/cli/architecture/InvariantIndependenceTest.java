@@ -31,12 +31,12 @@ class InvariantIndependenceTest {
             Map.entry(
                     "Derived",
                     "cachedAt claimed entries folio free head mappedContent mappings mappingsOfFolio"
-                            + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored swapCount"),
+                            + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored users"),
             Map.entry("CallQueries", "installs pteLocked writeLocked"),
             Map.entry("SwapDeviceQueries", "deviceStateOf swapoffRunning"),
             Map.entry(
                     "TagStorageQueries",
-                    "block blockAround blocks empty hasDynamicTagStorage hasStorage taggable users"),
+                    "block blockAround blocks empty hasStorage managed taggable users"),
             Map.entry("Checks", "expect"),
             Map.entry("KernelCheck", "none"),
             Map.entry("Bounds", "aligned pfns slotIds swapDeviceOf vaIds"),
@@ -84,7 +84,7 @@ class InvariantIndependenceTest {
                         .accessTargetWhere(usesHelper())
                         .check(ArchitectureTest.CLASSES.that(belongToAnyOf(Fork.class, Mmap.class))))
                 .hasMessageContainingAll(
-                        "Vma.inChild(", "Vma.forkCopiesPtes(", "Machine.withPte(", "Zap.begin(", "Vma.<init>(");
+                        "Vma.inChild(", "Vma.copied(", "Machine.withPte(", "Zap.begin(", "Vma.<init>(");
     }
 
     private static DescribedPredicate<JavaAccess<?>> usesHelper() {

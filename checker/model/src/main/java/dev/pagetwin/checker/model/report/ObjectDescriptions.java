@@ -98,7 +98,7 @@ final class ObjectDescriptions {
                 // A process that does not exist has no VMA, no PTE and no pin.
                 put(address, vmaText(null), pteText(null), pinText(null));
             } else {
-                boolean isPmdMapped = mm.pmdStartOf(va) != null;
+                boolean isPmdMapped = mm.leafOf(va) != null;
                 String pte = pteText(mm.ptes().get(va)) + (isPmdMapped ? " PMD-mapped" : "");
                 put(address, vmaText(mm.vmas().get(va)), pte, pinText(mm.pins().get(va)));
             }

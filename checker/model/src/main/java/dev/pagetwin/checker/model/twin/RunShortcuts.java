@@ -111,7 +111,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
 
     /** If the machine reserves memory for tags on demand: whether both sides have reserved the same memory. */
     private boolean hasCorrectTagStorage(Machine spec) {
-        boolean reservesOnDemand = spec.hasDynamicTagStorage();
+        boolean reservesOnDemand = spec.managed();
         return !reservesOnDemand || impl.matchesTagStorage(spec);
     }
 

@@ -163,7 +163,7 @@ final class AdvicePlans {
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {
-            Va pmdStart = m.mm(range.mm()).pmdStartOf(va);
+            Va pmdStart = m.mm(range.mm()).leafOf(va);
             if (pmdStart == null) {
                 return DO_NOTHING;
             }

@@ -212,7 +212,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
     private Plan copyOnWrite(Machine m) {
-        Va pmdStart = m.mm(mm).pmdStartOf(va);
+        Va pmdStart = m.mm(mm).leafOf(va);
         if (pmdStart != null) {
             // Make the whole PMD writable if possible. Otherwise split it, and the next fault handles the PTE.
             return firstThatCanRun(

@@ -98,7 +98,7 @@ record ReadaheadPlans(MmId mm, Va va) {
     private static boolean isOnlyOnDevice(Machine m, SlotId slot) {
         return m.slot(slot).state() != SlotState.FREE
                 && m.cachedAt(slot) == null
-                && m.swapCount(slot) > 0
+                && m.users(slot) > 0
                 && !m.claimed(slot);
     }
 }

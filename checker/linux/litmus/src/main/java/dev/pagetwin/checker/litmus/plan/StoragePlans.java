@@ -53,7 +53,7 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
         Plan migrateAway = sequence(runOp(new Storage.Evacuate(mm, va)), migrateIfIsolated());
         Plan retryOrRefuse = when(m -> m.pinsOfFolio(page) > 0 && !m.hasStorage(page), refuseAccess, retryAccess);
         return withState(m -> {
-            Va pmdStart = m.mm(mm).pmdStartOf(va); // null unless a PMD maps va
+            Va pmdStart = m.mm(mm).leafOf(va); // null unless a PMD maps va
             if (pmdStart != null) {
                 return sequence(runOp(new Pmd.Split(mm, pmdStart, /* freeze= */ false)), retryAccess);
             }

@@ -83,7 +83,7 @@ final class HardwareDirtyBits {
         if (pte == null || !pte.prot().writable()) {
             return null;
         }
-        Va pmdStart = m.mm(mm).pmdStartOf(va); // null unless a PMD maps va
+        Va pmdStart = m.mm(mm).leafOf(va); // null unless a PMD maps va
         return pmdStart == null
                 ? new Mapping(mm, va, pte.page(), /* isPmd= */ false, pte.tagged())
                 : new Mapping(mm, pmdStart, m.head(pte.page()), /* isPmd= */ true, pte.tagged());

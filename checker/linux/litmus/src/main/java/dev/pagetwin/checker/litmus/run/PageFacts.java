@@ -95,7 +95,7 @@ final class PageFacts {
         SlotId slot = location.slot();
         boolean hasSavedTags = slot != null && m.tagStore().saved().has(slot);
         facts.put(RunOutcome.SAVED_TAGS, yesOrNo(hasSavedTags));
-        int swapEntriesForSlot = slot == null ? 0 : m.swapCount(slot);
+        int swapEntriesForSlot = slot == null ? 0 : m.users(slot);
         facts.put(RunOutcome.SWAP_COUNT, Integer.toString(swapEntriesForSlot));
         return facts;
     }

@@ -109,7 +109,7 @@ final class Linearization {
         Mm mm = m.mm(MmId.of(call.mm()));
         return mm.call() instanceof Forking fork
                         && fork.next().index() <= call.va()
-                        && mm.vmas().at(Va.of(call.va())).forkCopiesPtes()
+                        && mm.vmas().at(Va.of(call.va())).copied()
                 ? List.of(call, call.with(Arg.MM, fork.child().index()))
                 : List.of(call);
     }

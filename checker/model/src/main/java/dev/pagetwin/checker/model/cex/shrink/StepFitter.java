@@ -99,7 +99,7 @@ final class StepFitter {
         }
         Region oldRegion = oldBounds.regions().get(0);
         Region newRegion = newBounds.regions().get(0);
-        if (value instanceof Pfn frame && oldRegion.isTagPage(frame.index())) {
+        if (value instanceof Pfn frame && oldRegion.stores(frame.index())) {
             return frame.plus(newRegion.tagStart() - oldRegion.tagStart());
         }
         return value;

@@ -46,7 +46,7 @@ public final class StorageStates {
                         core.tagged().add(present.page());
                     }
                 }));
-        Call.Reserving reservationInProgress = m.reservationInProgress();
+        Call.Reserving reservationInProgress = m.claim();
         if (reservationInProgress != null) {
             Pfn folio = reservationInProgress.page();
             core.reserving().addAll(m.pagesOf(folio));

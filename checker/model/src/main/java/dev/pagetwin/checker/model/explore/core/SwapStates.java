@@ -128,7 +128,7 @@ public final class SwapStates {
     }
 
     private static boolean hasSwapEntries(Machine m, SlotId slot) {
-        return m.swapCount(slot) != 0;
+        return m.users(slot) != 0;
     }
 
     private static void addSavedTags(TaggedSwap core, Machine m) {

@@ -232,7 +232,7 @@ final class RandomGoals extends KernelGoals {
      */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
-        boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
+        boolean hasDynamicTagStorage = m.managed();
         if (hasDynamicTagStorage && !hasTagsEnabled(m, mm, va) && random.nextBoolean()) {
             Op inTagStorage = faultIntoTagStorage(m, mm, va, write);
             if (inTagStorage != null) {
@@ -268,7 +268,7 @@ final class RandomGoals extends KernelGoals {
      */
     private @Nullable Op chooseWhoWaitsForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
-        boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
+        boolean hasDynamicTagStorage = m.managed();
         if (page == null || !hasDynamicTagStorage || !preset.enablesPath("tagged-alloc") || random.nextBoolean()) {
             return fault;
         }

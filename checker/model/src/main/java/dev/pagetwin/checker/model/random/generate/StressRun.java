@@ -171,7 +171,7 @@ public final class StressRun {
      * since a single tagged page of any process keeps a block in use. So some rounds free all memory first.
      */
     private void giveTagStorageToData(int round) {
-        boolean canTagStorageHoldData = run.machine().hasDynamicTagStorage();
+        boolean canTagStorageHoldData = run.machine().managed();
         if (canTagStorageHoldData && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
             cleanup.reuseTagStorage(/* blocks= */ block -> true);

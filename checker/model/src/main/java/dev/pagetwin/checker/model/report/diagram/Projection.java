@@ -174,7 +174,7 @@ public final class Projection {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
         }
-        int swapEntries = m.swapCount(slot);
+        int swapEntries = m.users(slot);
         if (swapEntries == 0) {
             return DiagramState.SLOT_PAGE;
         }
@@ -188,7 +188,7 @@ public final class Projection {
         if (!hasSavedTags(m, slot)) {
             return DiagramState.SAVED_NONE;
         }
-        int swapEntries = m.swapCount(slot);
+        int swapEntries = m.users(slot);
         return switch (swapEntries) {
             case 0 -> DiagramState.SAVED_CACHED;
             case 1 -> DiagramState.SAVED_ONE;
@@ -207,7 +207,7 @@ public final class Projection {
         if (holdsTagsOfSomePage) {
             return DiagramState.BLOCK_TAGS;
         }
-        boolean isBeingTakenForTags = m.isBeingReserved(firstFrame);
+        boolean isBeingTakenForTags = m.claimed(firstFrame);
         if (isBeingTakenForTags) {
             return DiagramState.BLOCK_CLAIMED;
         }
@@ -223,7 +223,7 @@ public final class Projection {
             return DiagramState.CONT_EMPTY;
         }
         Mm process = m.mm(mm);
-        boolean isPmdMapped = process.pmdStartOf(block.get(0)) != null;
+        boolean isPmdMapped = process.leafOf(block.get(0)) != null;
         if (isPmdMapped) {
             return null;
         }

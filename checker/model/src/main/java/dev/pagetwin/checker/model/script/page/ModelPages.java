@@ -27,7 +27,7 @@ public final class ModelPages {
             return PageSummary.EMPTY;
         }
         Pte pte = m.mm(mm).ptes().get(va);
-        boolean isPmdMapped = m.mm(mm).pmdStartOf(va) != null;
+        boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
         if (pte instanceof Pte.Present present) {
             return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
         }
@@ -82,7 +82,7 @@ public final class ModelPages {
         if (slot == null) {
             return page;
         }
-        int swapEntries = m.swapCount(slot);
+        int swapEntries = m.users(slot);
         return page.withSlot(swapEntries, /* savedTags= */ m.tagStore().saved().has(slot));
     }
 }

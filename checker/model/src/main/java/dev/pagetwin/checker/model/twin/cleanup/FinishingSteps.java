@@ -163,7 +163,7 @@ final class FinishingSteps {
             return chooser.firstPossible(
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
-        if (m.folio(head).hasPendingDestination()) {
+        if (m.folio(head).copyUncommitted()) {
             // A destination is allocated, but has not replaced the folio yet. Replace it, or else undo the migration.
             // "busy" would simulate another task that holds a transient reference to the page.
             Op replace = new Migrate.Move(head, /* busy= */ false);

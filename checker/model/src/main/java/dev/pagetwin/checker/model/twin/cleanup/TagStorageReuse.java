@@ -49,7 +49,7 @@ final class TagStorageReuse {
      * @param isSelected gets the first frame of each block
      */
     void storeDataInBlocks(Predicate<Pfn> isSelected) {
-        if (!run.machine().hasDynamicTagStorage()) {
+        if (!run.machine().managed()) {
             return;
         }
         MmId mm = run.machine().mms().keys().get(0);

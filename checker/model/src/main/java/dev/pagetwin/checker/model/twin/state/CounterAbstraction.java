@@ -29,7 +29,7 @@ final class CounterAbstraction {
     /** The implementation's counters and leaks. The specification's state {@code spec} gives the machine's layout. */
     Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
-        boolean hasDynamicTagStorage = spec.hasDynamicTagStorage();
+        boolean hasDynamicTagStorage = spec.managed();
         List<Pfn> framesToSearchForBlocks = hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
         // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
         return new Accounting(

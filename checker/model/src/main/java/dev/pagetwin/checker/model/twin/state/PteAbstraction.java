@@ -47,7 +47,7 @@ public final class PteAbstraction {
     static HardwareEvent.Translation validTranslation(Bounds bounds, long pte) {
         // The two differ for a writable PTE that is still clean.
         boolean softwareAllowsWrites = PteCodec.prot(pte) == Prot.RW;
-        boolean hardwareAllowsWrites = PteCodec.isWritableAndDirty(pte);
+        boolean hardwareAllowsWrites = PteCodec.permits(pte);
         return new HardwareEvent.Translation(
                 PteCodec.isZero(pte) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(pte)),
                 PteCodec.isCont(pte),

@@ -71,13 +71,13 @@ public final class ReferenceCounts {
         // The layout of tag storage never changes, so the state at boot shows it.
         Machine m = Machine.boot(bounds);
         for (Pfn page : pages) {
-            boolean hasStorageBlock = m.hasDynamicTagStorage() && m.taggable(page);
+            boolean hasStorageBlock = m.managed() && m.taggable(page);
             int blockWithTagsOfPage = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
             storageBlockOfFrame[page.index()] = blockWithTagsOfPage;
             Pfn blockContainingFrame = m.blockAround(page);
             blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
         }
-        possibleBlockStarts = m.hasDynamicTagStorage() ? pages : List.of();
+        possibleBlockStarts = m.managed() ? pages : List.of();
     }
 
     int refcount(int page) {

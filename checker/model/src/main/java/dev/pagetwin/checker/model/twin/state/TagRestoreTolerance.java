@@ -65,7 +65,7 @@ final class TagRestoreTolerance {
         Pfn head = spec.head(id);
         Pfn source = spec.folios()
                 .first(folio ->
-                        folio.hasPendingDestination() && folio.destination().equals(head));
+                        folio.copyUncommitted() && folio.destination().equals(head));
         return source == null ? id : source.plus(id.index() - head.index());
     }
 }

@@ -47,7 +47,7 @@ public record Toy(Bounds bounds, List<Bug> bugs) implements Trial {
         @Override
         public boolean shows(Machine before, Op op, Outcome outcome) {
             SwappingIn call = restored(before, op, outcome);
-            return call != null && before.swapCount(call.slot()) == 2;
+            return call != null && before.users(call.slot()) == 2;
         }
 
         @Override
