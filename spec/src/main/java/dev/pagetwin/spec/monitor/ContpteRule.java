@@ -2,6 +2,7 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import dev.pagetwin.spec.monitor.Rationale.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -16,26 +17,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Setting or clearing the bit replaces valid PTEs, so the TLB rules of {@link MmuRule} apply too.
  *
  * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
- * does, in which {@code {0}} stands for the block's address. A {@link Monitor} checks a rule on each step of the model.
+ * does, in which {@code {0}} stands for the block. A {@link Monitor} checks a rule on each step of the model.
  */
 public enum ContpteRule {
     WHOLE(
             "ContpteBlockIsWhole",
             "If one PTE of a block has PTE_CONT, all do.",
             "Arm ARM rule RNGLXZ, on a misprogrammed Contiguous bit",
-            "an access to the contpte block at {0} may reach an unmapped page"),
+            "an access to {0} may reach an unmapped page"),
     /** Hardware reads one PFN and derives the others from the address. */
     ALIGNED(
             "ContpteBlockIsAligned",
             "A contpte block maps consecutive, naturally aligned frames.",
             "Arm ARM rule RJQQTC; the comment in __contpte_try_fold()",
-            "an access to the contpte block at {0} may reach the wrong page"),
+            "an access to {0} may reach the wrong page"),
     /** Access flags and dirty bits may differ, since hardware sets such a flag in just one PTE of the block. */
     UNIFORM(
             "ContpteBlockIsUniform",
             "The PTEs of a contpte block have the same permissions and memory type.",
             "Arm ARM rule RJQQTC; the comment in contpte_wrprotect_ptes()",
-            "an access to the contpte block at {0} may get the wrong permissions");
+            "an access to {0} may get the wrong permissions");
 
     /**
      * A rule of Linux, not of the hardware. The PTEs of a block share their access and dirty flags, and core mm tracks
@@ -46,7 +47,8 @@ public enum ContpteRule {
             "A contpte block maps pages of one folio.",
             new Rationale(
                     "the comments in __contpte_try_fold() and contpte_clear_young_dirty_ptes()",
-                    "cleaning one folio of the contpte block at {0} may lose the dirty bit of another"),
+                    Subject.CONTPTE_BLOCK,
+                    "cleaning one folio of {0} may lose the dirty bit of another"),
             KernelCheck.PAGES,
             everyContpteBlock(block -> block.folios().size() == 1));
 
@@ -60,7 +62,7 @@ public enum ContpteRule {
     ContpteRule(String title, String sentence, String source, String harm) {
         this.title = title;
         this.sentence = sentence;
-        this.rationale = new Rationale(source, harm);
+        this.rationale = new Rationale(source, Subject.CONTPTE_BLOCK, harm);
     }
 
     /**

@@ -1,15 +1,16 @@
 package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.monitor.Rationale.Subject;
 
 /**
  * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them to traces of real kernels. The
  * steps of the model are checked only against the rules that {@link Monitors} lists.
  *
  * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
- * does. In the harm, {@code {0}} stands for the address. If the harm is empty, a violation does not fail the run, and
- * only asks a person to review the code. A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which a
- * TLB may hold as one entry.
+ * does. A fifth may give the harm's consequence. In the harm, {@code {0}} stands for the address. If the harm is empty,
+ * a violation does not fail the run, and only asks a person to review the code. A <em>contiguous block</em> is a group
+ * of PTEs with {@code PTE_CONT}, which a TLB may hold as one entry.
  */
 public enum MmuRule {
     /**
@@ -64,7 +65,8 @@ public enum MmuRule {
             "NoLostDirtyBit",
             "A clean PTE that hardware may make dirty is changed only atomically, and its dirty bit is never lost.",
             "the comment and the warnings in __check_safe_pte_update()",
-            "a write to {0} leaves no dirty bit, so reclaim may discard it"),
+            "a write to {0} leaves no dirty bit",
+            "reclaim may discard it"),
     /** To <em>fold</em> PTEs is to make them a contiguous block. */
     DIRTY_STATE_IS_KEPT(
             "DirtyStateIsKept",
@@ -77,7 +79,8 @@ public enum MmuRule {
             "A writable PTE that software has made dirty is dirty for hardware too.",
             "the table of dirty states in asm/pgtable.h; the comments in pte_modify() and"
                     + " contpte_ptep_set_access_flags()",
-            "the PTE of {0} is dirty only for software, so a device that writes there faults"),
+            "the PTE of {0} is dirty only for software",
+            "a device that writes there faults"),
     TAGS_BEFORE_MAPPING(
             "TagsBeforeMapping",
             "A page's tags are initialised or restored before a PTE gives access to them.",
@@ -94,9 +97,13 @@ public enum MmuRule {
     private final Rationale rationale;
 
     MmuRule(String title, String sentence, String source, String harm) {
+        this(title, sentence, source, harm, /* consequence= */ "");
+    }
+
+    MmuRule(String title, String sentence, String source, String harm, String consequence) {
         this.title = title;
         this.sentence = sentence;
-        this.rationale = new Rationale(source, harm);
+        this.rationale = new Rationale(source, Subject.ADDRESS, harm, consequence);
     }
 
     public String title() {

@@ -10,20 +10,52 @@ import java.util.List;
  * patches quote it.
  *
  * @param source where the rule is stated; empty if nowhere
- * @param harm the effect of a violation, with {@code {0}} for its address, page or block; empty if none is known
+ * @param subject the kind of place at which the rule is violated
+ * @param harm the effect of a violation; empty if none is known. {@code {0}} stands for the subject, and {@code {1}}
+ *     for its old content
+ * @param consequence what may follow from the harm, such as "reclaim may discard it"; may be empty
  */
-public record Rationale(String source, String harm) {
+public record Rationale(String source, Subject subject, String harm, String consequence) {
+    /** A kind of place, with the words for a particular one and for any one. */
+    public enum Subject {
+        ADDRESS("{0}", "the page"),
+        PAGE("page {0}", "the page"),
+        CONTPTE_BLOCK("the contpte block at {0}", "the contpte block"),
+        TAG_BLOCK("block {0}", "the block");
+
+        private final String withId;
+        private final String withoutId;
+
+        Subject(String withId, String withoutId) {
+            this.withId = withId;
+            this.withoutId = withoutId;
+        }
+    }
+
+    /** A harm without a consequence. */
+    Rationale(String source, Subject subject, String harm) {
+        this(source, subject, harm, /* consequence= */ "");
+    }
+
+    /** A harm without a consequence, which names an address or no place at all. */
+    Rationale(String source, String harm) {
+        this(source, Subject.ADDRESS, harm);
+    }
+
     /** Whether a violation is a failure, and not just a request for review. */
     public boolean justifiesFailure() {
         return !source.isEmpty() && !harm.isEmpty();
     }
 
-    /** The harm without its location. */
+    /** The harm of one violation, without the consequence. Here {@code {0}} stands for the id of the subject. */
+    public String harmTemplate() {
+        return harm.replace("{0}", subject.withId);
+    }
+
+    /** The harm and its consequence, without a location. */
     public String generalHarm() {
-        return harm.replace(" at {0}", "")
-                .replaceAll("(page|block) \\{0}", "the $1")
-                .replace("{1}", "the old content")
-                .replace("{0}", "the page");
+        String effect = harm.replace("{0}", subject.withoutId).replace("{1}", "the old content");
+        return consequence.isEmpty() ? effect : effect + ", so " + consequence;
     }
 
     /** The harm and the source, as every report prints them. */

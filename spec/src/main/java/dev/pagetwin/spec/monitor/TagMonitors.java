@@ -2,6 +2,7 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.monitor.Rationale.Subject;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,7 +32,8 @@ final class TagMonitors {
             "PG_mte_tagged is set only after the page's tags are written.",
             new Rationale(
                     "the comments in set_page_mte_tagged() and page_mte_tagged()",
-                    "a reader of page {0} may see stale tags before they are initialised"),
+                    Subject.PAGE,
+                    "a reader of {0} may see stale tags before they are initialised"),
             KernelCheck.NEEDS_RUNNING_CALL,
             (before, events, checks) -> {
                 Map<Pfn, Boolean> written = new HashMap<>();
@@ -57,7 +59,8 @@ final class TagMonitors {
             "No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
             new Rationale(
                     "\"arm64: mte: Perform CMOs for tag blocks\", patch 24 of the tag storage RFC v3",
-                    "dirty cache lines with {1} overwrite the new content of block {0}"),
+                    Subject.TAG_BLOCK,
+                    "dirty cache lines with {1} overwrite the new content of {0}"),
             KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
@@ -77,7 +80,8 @@ final class TagMonitors {
             new Rationale(
                     "Catalin Marinas's reply of 2023-08-24 to \"Add support for arm64 MTE dynamic tag storage"
                             + " reuse\": hardware stores each tag at a fixed place",
-                    "the tags of page {0} overwrite another page's data"),
+                    Subject.PAGE,
+                    "the tags of {0} overwrite another page's data"),
             KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {

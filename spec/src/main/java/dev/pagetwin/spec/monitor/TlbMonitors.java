@@ -6,6 +6,7 @@ import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import dev.pagetwin.spec.monitor.Rationale.Subject;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -45,7 +46,9 @@ final class TlbMonitors {
             "A step that makes a valid PTE old flushes it afterwards.",
             new Rationale(
                     "the comment in __ptep_clear_flush_young()",
-                    "accesses to {0} leave its PTE old, so reclaim may evict a page in use"),
+                    Subject.ADDRESS,
+                    "accesses to {0} leave its PTE old",
+                    "reclaim may evict a page in use"),
             KernelCheck.none("MGLRU, DAMON and idle page tracking omit this flush on purpose"),
             AgedPtes::checkAreFlushed);
 

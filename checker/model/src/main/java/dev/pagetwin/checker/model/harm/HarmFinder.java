@@ -52,8 +52,7 @@ final class HarmFinder {
             monitor.judge(before, events, checks);
             Place firstPlace = firstViolationIn(checks);
             if (firstPlace != null) {
-                String template = monitor.rationale().harm();
-                return HarmTemplates.fill(monitor.name(), template, firstPlace);
+                return HarmTemplates.fill(monitor.name(), monitor.rationale(), firstPlace);
             }
         }
         Harm leak = findLeak(after, implCounts);

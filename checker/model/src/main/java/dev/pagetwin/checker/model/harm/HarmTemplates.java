@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.harm;
 
 import dev.pagetwin.spec.Checks.Place;
+import dev.pagetwin.spec.monitor.Rationale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -12,8 +13,7 @@ import java.util.regex.Pattern;
  * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. In a template,
  * <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. So <code>the data that {0} stored at {1}
  * is lost</code> becomes "the data that A stored at v0 is lost". In a template without <code>{1}</code>,
- * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator
- * {@link Harm.Event#CONSEQUENCE_SEPARATOR}.
+ * <code>{0}</code> stands for all ids.
  */
 final class HarmTemplates {
     /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */
@@ -21,21 +21,24 @@ final class HarmTemplates {
 
     private HarmTemplates() {}
 
+    /** Puts the place of a violation into the harm of its monitor, and adds the harm's consequence. */
+    static Harm.Event fill(String property, Rationale rationale, Place place) {
+        return fill(property, rationale.harmTemplate(), place).withConsequence(rationale.consequence());
+    }
+
     /** Puts the place of a violation into the template of its property. */
-    static Harm fill(String property, String template, Place place) {
-        String[] eventAndConsequence = template.split(Harm.Event.CONSEQUENCE_SEPARATOR, 2);
+    static Harm.Event fill(String property, String template, Place place) {
         List<Object> parts = place.parts();
         boolean splitsPlace = template.contains("{1}") && parts.size() > 1;
         List<Object> phrase = new ArrayList<>();
-        for (String piece : AROUND_PLACEHOLDER.split(eventAndConsequence[0])) {
+        for (String piece : AROUND_PLACEHOLDER.split(template)) {
             switch (piece) {
                 case "{0}" -> addSpaced(phrase, splitsPlace ? parts.subList(0, 1) : parts);
                 case "{1}" -> addSpaced(phrase, splitsPlace ? parts.subList(1, parts.size()) : parts);
                 default -> phrase.add(piece);
             }
         }
-        Harm.Event event = Harm.Event.of(property, phrase.toArray());
-        return eventAndConsequence.length == 1 ? event : event.withConsequence(eventAndConsequence[1]);
+        return Harm.Event.of(property, phrase.toArray());
     }
 
     private static void addSpaced(List<Object> phrase, List<Object> parts) {
