@@ -601,6 +601,22 @@ public final class StoreDesigns {
         }
     }
 
+    /** Keeps the tags of the last refused save, in fields that are named like the contents of a container. */
+    public static class RemembersRefusal extends Mapped {
+        record Refusal(int key, byte[] values) {}
+
+        Refusal lastRefusal;
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (!env().allocTagBuffer()) {
+                lastRefusal = new Refusal(slot, tags);
+                return false;
+            }
+            return super.add(slot, tags);
+        }
+    }
+
     /** Appends all tags to a text, and never takes any out. */
     public static class AppendsText extends Mapped {
         final StringBuilder log = new StringBuilder();

@@ -101,7 +101,19 @@ class LeakVerdictTest {
 
         assertThat(search(design)).isNull();
 
-        assertThat(design.scope().untestedParts()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
+        assertThat(design.scope().untestedParts())
+                .singleElement()
+                .asString()
+                .startsWith("leaks in inFlight cannot be judged");
+    }
+
+    @Test
+    void aSingleObjectFromARarePathIsNoLeftoverWhateverItsFieldsAreCalled() throws Exception {
+        Design design = design("RemembersRefusal");
+
+        assertThat(search(design)).isNull();
+
+        assertThat(design.scope().untestedParts()).isEmpty();
     }
 
     @Test

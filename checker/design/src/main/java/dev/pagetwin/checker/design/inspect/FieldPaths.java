@@ -2,6 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
 import dev.pagetwin.checker.design.inspect.graph.EclipseTable;
+import dev.pagetwin.checker.design.inspect.graph.Label;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.design.inspect.graph.TableEntry;
@@ -126,8 +127,8 @@ final class FieldPaths {
     private void enqueueContents(Path path, Object container) {
         AtomicInteger nextIndex = new AtomicInteger();
         DirectReferences.forEach(container, (label, child) -> {
-            boolean isElement = label.equals("element");
-            enqueue(isElement ? path.element(nextIndex.getAndIncrement()) : path.field(label), child);
+            boolean isElement = label.equals(Label.ELEMENT);
+            enqueue(isElement ? path.element(nextIndex.getAndIncrement()) : path.field(label.name()), child);
         });
     }
 

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /**
  * The number of objects that the design holds at each place, at one moment. A place is a field of the design with a
- * path below it, such as the values of the map in the field {@code saved}.
+ * route below it, such as the values of the map in the field {@code saved}.
  */
 record ObjectCensus(Map<Place, Integer> objects) {
     /** The places that have more objects than before. */

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.Label;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.lang.reflect.Field;
@@ -40,7 +41,7 @@ final class ReplaceableLambdas {
             if (isMutableContainer(object)) {
                 DirectReferences.forEach(object, (label, child) -> {
                     // The comparator of a sorted collection cannot be replaced.
-                    if (!label.equals("comparator")) {
+                    if (!label.equals(Label.COMPARATOR)) {
                         replaceable.add(child);
                     }
                 });

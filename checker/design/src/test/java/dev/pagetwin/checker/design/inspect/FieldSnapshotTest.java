@@ -2,7 +2,9 @@ package dev.pagetwin.checker.design.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.inspect.graph.Label;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Route;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.code.FieldChange;
 import java.lang.reflect.Field;
@@ -64,16 +66,17 @@ class FieldSnapshotTest {
         store.chunks[1][5] = new byte[1];
         store.list.add(new Key(0, 2));
         IntStream.range(8, 14).forEach(slot -> store.bySlot.put(slot, new byte[1]));
-        assertThat(leaked("chunks", ".element.element")).isEqualTo("chunks[1][5]");
-        assertThat(leaked("list", ".element")).isEqualTo("list[0] = Key(mm=0, va=2)");
-        assertThat(leaked("bySlot", ".element")).isEqualTo("bySlot[8], bySlot[9], bySlot[10], bySlot[11] and 2 more");
+        Route elements = Route.EMPTY.then(Label.ELEMENT);
+        assertThat(leaked("chunks", elements.then(Label.ELEMENT))).isEqualTo("chunks[1][5]");
+        assertThat(leaked("list", elements)).isEqualTo("list[0] = Key(mm=0, va=2)");
+        assertThat(leaked("bySlot", elements)).isEqualTo("bySlot[8], bySlot[9], bySlot[10], bySlot[11] and 2 more");
     }
 
-    private String leaked(String name, String path) {
+    private String leaked(String name, Route route) {
         Field field = ReflectedClasses.fields(Store.class).stream()
                 .filter(candidate -> candidate.getName().equals(name))
                 .findFirst()
                 .orElseThrow();
-        return LeakedObjectNames.describe(store, field, List.of(new Place(field, path)));
+        return LeakedObjectNames.describe(store, field, List.of(new Place(field, route)));
     }
 }

@@ -29,56 +29,54 @@ import org.eclipse.collections.api.RichIterable;
 public final class DirectReferences {
     private DirectReferences() {}
 
-    /**
-     * Gives the visitor each object to which {@code object} refers directly, with a label: "key", "value" or "element"
-     * for the contents of a container, "array" for a buffer's array, "comparator", or else the name of the field.
-     */
-    public static void forEach(Object object, BiConsumer<String, @Nullable Object> visitor) {
+    /** Gives the visitor each object to which {@code object} refers directly, with the label of the reference. */
+    public static void forEach(Object object, BiConsumer<Label, @Nullable Object> visitor) {
         if (object instanceof Map<?, ?> map) {
             map.forEach((key, value) -> {
-                visitor.accept("key", key);
-                visitor.accept("value", value);
+                visitor.accept(Label.KEY, key);
+                visitor.accept(Label.VALUE, value);
             });
         } else if (object instanceof Collection || object instanceof RichIterable) {
             // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
-            ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
+            ((Iterable<?>) object).forEach(element -> visitor.accept(Label.ELEMENT, element));
         } else if (object instanceof PrimitiveIterable && EclipseTable.mapsObjectsToPrimitives(object.getClass())) {
             // This is a map from objects to primitives, such as ObjectIntHashMap. Visit its entries and not its fields,
             // since its internal arrays also hold markers for removed keys.
             for (TableEntry entry : TableEntry.entriesOf(object)) {
-                visitor.accept("key", entry.key());
-                visitor.accept("value", entry.value());
+                visitor.accept(Label.KEY, entry.key());
+                visitor.accept(Label.VALUE, entry.value());
             }
         } else if (object instanceof Object[] array) {
             for (Object element : array) {
-                visitor.accept("element", element);
+                visitor.accept(Label.ELEMENT, element);
             }
         } else if (object instanceof AtomicReferenceArray<?> array) {
             for (int i = 0; i < array.length(); i++) {
-                visitor.accept("element", array.get(i));
+                visitor.accept(Label.ELEMENT, array.get(i));
             }
         } else if (object instanceof AtomicReference<?> reference) {
-            visitor.accept("value", reference.get());
+            visitor.accept(Label.VALUE, reference.get());
         } else if (object instanceof ThreadLocal<?> local) {
-            visitor.accept("value", local.get());
+            visitor.accept(Label.VALUE, local.get());
         } else if (object instanceof ByteBuffer buffer && buffer.hasArray()) {
-            visitor.accept("array", buffer.array());
+            visitor.accept(Label.ARRAY, buffer.array());
         } else if (object instanceof Optional<?> optional) {
-            visitor.accept("value", optional.orElse(null));
+            visitor.accept(Label.VALUE, optional.orElse(null));
         } else {
             ReflectedClasses.fields(object.getClass())
-                    .forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+                    .forEach(field ->
+                            visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
         }
         // A user's own map or collection may have fields besides its contents.
         userFieldsOfContainer(object)
-                .forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+                .forEach(field -> visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
         // A comparator is an object too, and may have state.
         if (object instanceof SortedMap<?, ?> map) {
-            visitor.accept("comparator", map.comparator());
+            visitor.accept(Label.COMPARATOR, map.comparator());
         } else if (object instanceof SortedSet<?> set) {
-            visitor.accept("comparator", set.comparator());
+            visitor.accept(Label.COMPARATOR, set.comparator());
         } else if (object instanceof PriorityQueue<?> queue) {
-            visitor.accept("comparator", queue.comparator());
+            visitor.accept(Label.COMPARATOR, queue.comparator());
         }
     }
 

@@ -31,29 +31,44 @@ public final class ObjectGraph {
      * and indexes, so many objects share a place.
      *
      * <p>For example, take a field {@code Map<Integer, Entry> saved}, where {@code Entry} has a field {@code tags}. The
-     * {@code tags} of all entries are at the same place: its field is {@code saved}, and its path is
+     * {@code tags} of all entries are at the same place: its field is {@code saved}, and its route is
      * {@code .value.tags}.
      *
-     * @param field the design's field at which the path starts
-     * @param path the references followed from there, each after a dot. A reference is a field's name, or "key",
-     *     "value" or "element" for the contents of a container
+     * @param field the design's field at which the route starts
      */
-    public record Place(Field field, String path) {
-        /** Whether the path leads through a map, a collection or an array. */
+    public record Place(Field field, Route route) {
+        /** Whether the route leads through a map, a collection, an array or a wrapper such as an {@code Optional}. */
         public boolean isInContainer() {
-            return path.contains(".key") || path.contains(".value") || path.contains(".element");
+            return route.entersContainer();
+        }
+    }
+
+    /**
+     * The references that a walk has followed to reach an object.
+     *
+     * @param text the name of each reference's {@link Label}, after a dot
+     * @param entersContainer whether any reference leads from a container to its contents
+     * @param endsAtElement whether the last reference leads to an element of an array or a collection
+     */
+    public record Route(String text, boolean entersContainer, boolean endsAtElement) {
+        /** The route to the object at which a walk starts. */
+        public static final Route EMPTY = new Route("", /* entersContainer= */ false, /* endsAtElement= */ false);
+
+        /** Returns this route, extended by one reference. */
+        public Route then(Label label) {
+            return new Route(
+                    text + "." + label.name(), entersContainer || label.isContent(), label.equals(Label.ELEMENT));
         }
     }
 
     /**
      * An object that a walk has reached.
      *
-     * @param path the route to the object, as in {@link Place}
-     * @param parent the node whose path is this path without its last reference; null if the path is empty. In a linked
-     *     list, this need not be the object that refers to this one: see {@code childNode}
+     * @param parent the node whose route is this route without its last reference; null if the route is empty. In a
+     *     linked list, this need not be the object that refers to this one: see {@code childNode}
      */
     private record Node(
-            Object object, String path, @Nullable Node parent) {}
+            Object object, Route route, @Nullable Node parent) {}
 
     private ObjectGraph() {}
 
@@ -62,7 +77,7 @@ public final class ObjectGraph {
         walkFrom(
                 ReflectedClasses.read(field, design),
                 design,
-                (path, object) -> visitor.accept(new Place(field, path), object));
+                (route, object) -> visitor.accept(new Place(field, route), object));
     }
 
     /**
@@ -89,7 +104,7 @@ public final class ObjectGraph {
      * number. Java shares the boxes of small numbers, so the same box in several cells must count each time.
      */
     private static boolean mayBePlaceholder(Place place, Object object) {
-        return place.path().endsWith(".element") && !(object instanceof Number);
+        return place.route().endsAtElement() && !(object instanceof Number);
     }
 
     /** Records the element as seen at its place. Returns false if it is empty, or if it was seen there before. */
@@ -99,22 +114,22 @@ public final class ObjectGraph {
     }
 
     /**
-     * Walks breadth first from {@code start}, and gives the visitor each object with its path. If several references
+     * Walks breadth first from {@code start}, and gives the visitor each object with its route. If several references
      * lead to an object, the visitor sees the object several times. But the object's own references are followed only
      * once.
      */
-    static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<String, Object> visitor) {
+    static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<Route, Object> visitor) {
         Set<Object> seen = identitySet();
         Deque<Node> queue = new ArrayDeque<>();
         if (start != null) {
-            queue.add(new Node(start, /* path= */ "", /* parent= */ null));
+            queue.add(new Node(start, Route.EMPTY, /* parent= */ null));
         }
         while (!queue.isEmpty()) {
             Node node = queue.remove();
             if (isOutsideDesignState(node.object(), design)) {
                 continue;
             }
-            visitor.accept(node.path(), node.object());
+            visitor.accept(node.route(), node.object());
             // A number refers to no other object.
             if (!(node.object() instanceof Number) && seen.add(node.object())) {
                 DirectReferences.forEach(node.object(), (label, child) -> {
@@ -127,18 +142,18 @@ public final class ObjectGraph {
     }
 
     /**
-     * Creates the node of a child. Its path is normally the parent's path plus the label. In a linked list or a tree,
-     * paths would then grow without limit: {@code .head}, {@code .head.next}, {@code .head.next.next}. So if the child
-     * has the same class as an ancestor, the child takes that ancestor's position: both its path and its parent. All
-     * links of the list then have the path {@code .head}.
+     * Creates the node of a child. Its route is normally the parent's route plus the label. In a linked list or a tree,
+     * routes would then grow without limit: {@code .head}, {@code .head.next}, {@code .head.next.next}. So if the child
+     * has the same class as an ancestor, the child takes that ancestor's position: both its route and its parent. All
+     * links of the list then have the route {@code .head}.
      */
-    private static Node childNode(Node parent, String label, Object child) {
+    private static Node childNode(Node parent, Label label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
             if (ancestor.object().getClass() == child.getClass() && canBeLink(child)) {
-                return new Node(child, ancestor.path(), ancestor.parent());
+                return new Node(child, ancestor.route(), ancestor.parent());
             }
         }
-        return new Node(child, parent.path() + "." + label, parent);
+        return new Node(child, parent.route().then(label), parent);
     }
 
     /** Whether the object can be a node of a linked list or tree: it has fields, and is no array or collection. */

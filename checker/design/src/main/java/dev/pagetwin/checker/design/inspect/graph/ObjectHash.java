@@ -29,8 +29,8 @@ public final class ObjectHash {
     public static long deep(@Nullable Object start, @Nullable Object design) {
         // An array of one element, since the lambda cannot assign a local variable.
         long[] hash = {0};
-        ObjectGraph.walkFrom(start, design, (path, object) -> {
-            hash[0] = hash[0] * HASH_MULTIPLIER + path.hashCode() + shallow(object);
+        ObjectGraph.walkFrom(start, design, (route, object) -> {
+            hash[0] = hash[0] * HASH_MULTIPLIER + route.text().hashCode() + shallow(object);
         });
         return hash[0];
     }
