@@ -65,8 +65,7 @@ final class FeatureSigns {
         }
         for (int i = 0; i < blockSize; i++) {
             Pte.Present entry = page.space().present(start.plus(i));
-            if (entry == null
-                    || !entry.unmarked().equals(first.unmarked().withPage(framesOfFolio.get(i)))) {
+            if (entry == null || !entry.unmarked().equals(first.unmarked().withPage(framesOfFolio.get(i)))) {
                 return false;
             }
         }

@@ -378,8 +378,7 @@ class WitnessTest {
                         "DestinationHasOneSource",
                         "two pages go to one frame",
                         MIGRATION_COPY.tagged(A, V1, P2).then(new Migrate.Isolate(P2)),
-                        m -> m.withFolio(
-                                P2, m.folio(P2).withTo(m.folio(P0).to())),
+                        m -> m.withFolio(P2, m.folio(P2).withTo(m.folio(P0).to())),
                         "FolioIsWellFormed"),
                 state(
                         "WritablePageHasOneOwner",

@@ -52,7 +52,8 @@ final class CexShow {
         Counterexample replayed = cex.withThrowSiteOf(recording.divergence());
         output.writeIfRequested(
                 output.html(),
-                () -> CexPage.ofFailure(replayed, recording, design, replayCommand).html());
+                () -> CexPage.ofFailure(replayed, recording, design, replayCommand)
+                        .html());
         output.writeIfRequested(output.itf(), () -> Json.text(Itf.of(cex, withAllStates(recording))) + "\n");
         if (output.json()) {
             output.command().printJson(CexJson.of(cex));

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
@@ -22,7 +22,6 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;

@@ -2,12 +2,12 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
-import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -269,14 +269,18 @@ final class ChainStatistics {
     /** What the property has left out, followed by the parts of its designs that could not be checked. */
     private List<String> notTested() {
         List<String> items = new ArrayList<>(notTestedItems);
-        requirements.designs().forEach(copies -> items.addAll(copies.first().scope().minorUntestedParts()));
+        requirements
+                .designs()
+                .forEach(copies -> items.addAll(copies.first().scope().minorUntestedParts()));
         return items;
     }
 
     /** The details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
-        requirements.designs().forEach(copies -> lines.addAll(copies.first().scope().notes()));
+        requirements
+                .designs()
+                .forEach(copies -> lines.addAll(copies.first().scope().notes()));
         return lines;
     }
 }

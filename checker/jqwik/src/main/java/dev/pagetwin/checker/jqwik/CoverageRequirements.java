@@ -2,8 +2,8 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.check.DesignCoverage;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
@@ -179,7 +179,9 @@ final class CoverageRequirements {
 
     /** The important parts of the design that no run has tested and, if required, its unreproduced known bugs. */
     private List<String> describeUntestedParts(Design design) {
-        return mustReproduceKnownBugs ? DesignCoverage.untestedByFullSearch(design) : design.scope().untestedParts();
+        return mustReproduceKnownBugs
+                ? DesignCoverage.untestedByFullSearch(design)
+                : design.scope().untestedParts();
     }
 
     private static List<String> missing(Collection<String> required, Collection<String> reached) {

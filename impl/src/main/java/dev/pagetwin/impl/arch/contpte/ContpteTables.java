@@ -143,8 +143,8 @@ public class ContpteTables extends FoldingPageTables {
     protected boolean wholeBlockAllows(int mm, int va, long pte) {
         for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
             long word = readRaw(mm, i);
-            boolean hasSameAccess = PteCodec.prot(word) == PteCodec.prot(pte)
-                    && PteCodec.permits(word) == PteCodec.permits(pte);
+            boolean hasSameAccess =
+                    PteCodec.prot(word) == PteCodec.prot(pte) && PteCodec.permits(word) == PteCodec.permits(pte);
             boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
             boolean lacksYoung = PteCodec.isYoung(pte) && !PteCodec.isYoung(word);
             if (!hasSameAccess || lacksDirty || lacksYoung) {

@@ -108,8 +108,22 @@ class ArchitectureTest extends ArchitectureRules {
     @Test
     void eachGroupOfTheModelUsesOnlyEarlierGroups() {
         assertLayered(
-                "model", "guard", "code", "twin", "coverage", "harm", "design", "cex", "bug", "explore", "random", "script", "explain",
-                "verdict", "report", "check");
+                "model",
+                "guard",
+                "code",
+                "twin",
+                "coverage",
+                "harm",
+                "design",
+                "cex",
+                "bug",
+                "explore",
+                "random",
+                "script",
+                "explain",
+                "verdict",
+                "report",
+                "check");
     }
 
     /** So {@code model} cannot ask whether a design is a user's: it does not know the class of such a design. */

@@ -34,9 +34,7 @@ class InvariantIndependenceTest {
                             + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored users"),
             Map.entry("CallQueries", "installs pteLocked writeLocked"),
             Map.entry("SwapDeviceQueries", "deviceStateOf swapoffRunning"),
-            Map.entry(
-                    "TagStorageQueries",
-                    "block blockAround blocks empty hasStorage managed taggable users"),
+            Map.entry("TagStorageQueries", "block blockAround blocks empty hasStorage managed taggable users"),
             Map.entry("Checks", "expect"),
             Map.entry("KernelCheck", "none"),
             Map.entry("Bounds", "aligned pfns slotIds swapDeviceOf vaIds"),

@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.twin.Mismatch;
-import dev.pagetwin.checker.model.guard.ThrowSite;
-import dev.pagetwin.checker.model.guard.ThrowSites;
-import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.checker.model.twin.Divergence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.design.UserDesign;
@@ -19,11 +14,16 @@ import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ThrowSite;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.report.CheckoutPaths;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Mismatch;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.OpKind;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;

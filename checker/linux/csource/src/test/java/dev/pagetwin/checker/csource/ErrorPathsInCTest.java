@@ -192,7 +192,10 @@ class ErrorPathsInCTest {
         if (isTested) {
             assertThat(design.scope().untestedParts()).isEmpty();
         } else {
-            assertThat(design.scope().untestedParts()).singleElement().asString().contains("with a count above 1: twice");
+            assertThat(design.scope().untestedParts())
+                    .singleElement()
+                    .asString()
+                    .contains("with a count above 1: twice");
         }
     }
 

@@ -139,7 +139,8 @@ class HooksInCTest {
         SourceDesign design = compile(STORE);
 
         assertThat(search(design)).isNull();
-        assertThat(design.scope().minorUntestedParts()).contains("left to the harness: saving a folio page by page and 1 more");
+        assertThat(design.scope().minorUntestedParts())
+                .contains("left to the harness: saving a folio page by page and 1 more");
     }
 
     @ParameterizedTest

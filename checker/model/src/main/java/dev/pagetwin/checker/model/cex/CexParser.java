@@ -2,11 +2,11 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.harm.Harm;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.harm.Harm;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.harm.Harm;
+import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.harm.Harm;
+import dev.pagetwin.checker.model.harm.RiskReplay;
+import dev.pagetwin.checker.model.harm.RunPastDivergence;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.harm.Harm;
-import dev.pagetwin.checker.model.harm.RiskReplay;
-import dev.pagetwin.checker.model.harm.RunPastDivergence;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;

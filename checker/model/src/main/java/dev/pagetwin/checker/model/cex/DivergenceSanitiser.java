@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.twin.Mismatch;
-import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Mismatch;
+import dev.pagetwin.checker.model.twin.StatePath;
 import java.util.List;
 import java.util.Locale;
 
@@ -35,7 +35,8 @@ public final class DivergenceSanitiser {
         String path = sanitiseColumn(shown.path(), CexLimits.MAX_PATH_LENGTH);
         String spec = sanitiseColumn(shown.spec(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
         String impl = sanitiseColumn(shown.impl(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
-        StatePath place = path.equals(shown.path()) ? shown.place() : shown.place().printedAs(path);
+        StatePath place =
+                path.equals(shown.path()) ? shown.place() : shown.place().printedAs(path);
         Mismatch mismatch = impl.equals(shown.impl()) ? shown.mismatch() : withMessage(shown.mismatch(), impl);
         return new Difference(place, spec, impl, mismatch);
     }
@@ -55,7 +56,8 @@ public final class DivergenceSanitiser {
      * texts almost certainly still differ.
      */
     private static String sanitiseColumn(String text, int maxLength) {
-        String ascii = text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+        String ascii =
+                text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
         String whole = ascii.isEmpty() ? "empty" : ascii;
         if (CexTextRules.isColumn(whole, maxLength)) {
             return whole;

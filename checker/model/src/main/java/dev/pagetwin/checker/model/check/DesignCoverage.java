@@ -66,7 +66,8 @@ public final class DesignCoverage {
         for (int i = results.size() - 1; i >= 0; i--) {
             TestResult result = results.get(i);
             if (result.isInconclusive() && result.name().equals(RESULT_NAME)) {
-                results.set(i, result.withDetail(String.join("\n", design.scope().adviceForUntestedParts())));
+                results.set(
+                        i, result.withDetail(String.join("\n", design.scope().adviceForUntestedParts())));
                 break;
             }
         }

@@ -111,8 +111,9 @@ record RandomCheckReporter(
         ReplaySummary fileCounts = findings.replayer().summary();
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         // After a search of all presets, a known bug that no run has reproduced also counts as untested.
-        List<String> untested =
-                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.scope().untestedParts();
+        List<String> untested = searchedEverything
+                ? DesignCoverage.untestedByFullSearch(design)
+                : design.scope().untestedParts();
         return new CheckReport(
                 design.name(),
                 context.seed(),

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;

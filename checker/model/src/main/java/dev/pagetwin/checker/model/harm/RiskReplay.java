@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.harm;
 
-import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -9,10 +8,10 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;

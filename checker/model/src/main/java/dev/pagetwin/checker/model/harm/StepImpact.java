@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.harm;
 
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.twin.Implementation;
-import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;

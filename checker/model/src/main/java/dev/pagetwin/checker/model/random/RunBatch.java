@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.random;
 
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.coverage.Coverage;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.coverage.InFlight;
 import dev.pagetwin.checker.model.coverage.RaceCoverage;
+import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.LinkedHashMap;

@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.harm.Harm;
 import dev.pagetwin.checker.model.harm.StoreHistory;
 import dev.pagetwin.checker.model.harm.StoreHistory.Kind;
-import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Ldg;
@@ -17,7 +16,6 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.MmId;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

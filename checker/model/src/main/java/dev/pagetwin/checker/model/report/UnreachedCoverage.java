@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Features;

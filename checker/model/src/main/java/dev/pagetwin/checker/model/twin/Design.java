@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.guard.ThrowSites;
-import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
-import java.util.Collections;
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Result;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.checker.model.guard.ThrowSite;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.impl.RepError;
+import dev.pagetwin.spec.Result;
 import java.util.ArrayList;
 import java.util.List;
 import org.apiguardian.api.API;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The first failure of a run that compares an implementation with the specification.

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
-import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.steps.ReachedState;
 import dev.pagetwin.checker.model.twin.steps.RemainingWork;
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;

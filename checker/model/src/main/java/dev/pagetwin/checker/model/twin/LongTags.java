@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -30,7 +29,10 @@ final class LongTags {
         String specTag = difference.spec().substring(first, first + 1);
         String implTag = difference.impl().substring(first, first + 1);
         return new Difference(
-                difference.place(), specTag + " in granule " + first, implTag + " (" + count + ")", difference.mismatch());
+                difference.place(),
+                specTag + " in granule " + first,
+                implTag + " (" + count + ")",
+                difference.mismatch());
     }
 
     /** See {@link Difference#hidesAmongEqualTags}. */

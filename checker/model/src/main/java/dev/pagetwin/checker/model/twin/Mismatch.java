@@ -48,7 +48,8 @@ public sealed interface Mismatch {
      * @param type the simple name of the exception's class. Empty if the printed value does not begin with that name
      * @param site the line that has thrown. Null if that is not known; a counterexample file does not record it
      */
-    record Thrown(Set<String> symbols, String type, @Nullable ThrowSite site) implements Mismatch {
+    record Thrown(
+            Set<String> symbols, String type, @Nullable ThrowSite site) implements Mismatch {
         public Thrown {
             symbols = Collections.unmodifiableSet(new LinkedHashSet<>(symbols));
         }

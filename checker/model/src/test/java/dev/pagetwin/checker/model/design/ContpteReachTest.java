@@ -2,10 +2,10 @@ package dev.pagetwin.checker.model.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.spec.Bounds;

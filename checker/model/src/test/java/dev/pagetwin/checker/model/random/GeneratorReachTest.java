@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.random;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.op.Op;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;

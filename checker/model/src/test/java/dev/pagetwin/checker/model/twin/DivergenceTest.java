@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -53,7 +53,8 @@ class DivergenceTest {
     void aCrashWithoutAStackTraceGetsTheLineOfTheLastOneThatHadIt() {
         Throwable withTrace = new ArrayStoreException("first");
         withTrace.setStackTrace(
-                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 7)});
+                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 7)
+                });
         CaughtExceptions.findRealFailure(withTrace);
 
         Throwable fromCompiledCode = new ArrayStoreException();

@@ -64,8 +64,7 @@ final class TagRestoreTolerance {
         // If the page is the destination of a migration that is not committed yet, the source still has the entry.
         Pfn head = spec.head(id);
         Pfn source = spec.folios()
-                .first(folio ->
-                        folio.copyUncommitted() && folio.destination().equals(head));
+                .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
         return source == null ? id : source.plus(id.index() - head.index());
     }
 }
