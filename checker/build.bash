@@ -78,12 +78,11 @@ update_with_javac() {
   done < <(changed_since "$jar")
   ((${#packages[@]})) || return
 
-  # Only a build of the whole module can seal Op across its chapters.
-  [[ " ${packages[*]} " != *"/spec/op "* ]] || return
-
   mkdir "$work/old" "$work/new"
   (cd "$root" && find "${packages[@]}" -type f -name '[!.]*.java' | sort -u) >"$work/sources"
   [[ -s $work/sources ]] || return
+  # Only a build of the whole module can seal Op across its chapters. An edit in a package above Op also lists it.
+  ! grep -q '/spec/op/Op\.java$' "$work/sources" || return
   [[ -z $spark ]] || classpath+=:$(<"$spark_classpath")
   echo "pagetwin: compiling the edited sources" >&2
   (cd "$root" && jdk javac --release 17 -encoding UTF-8 -g -parameters -proc:none -nowarn -cp "$classpath" \

@@ -159,7 +159,28 @@ class LauncherIT {
 
         assertThat(launch("mv impl/src last; mv first impl/src").out()).isEqualTo("size 4, pages 1, slots 1");
 
+        anEditAboveTheSealedInterfaceGoesToMaven();
         eachProgramHasItsOwnJar();
+    }
+
+    /** The launcher compiles a package with those below it. Outside its module, javac refuses to compile Op. */
+    private static void anEditAboveTheSealedInterfaceGoesToMaven() {
+        String spec = "spec/src/main/java/dev/pagetwin/spec/";
+        write("spec/src/main/java/module-info.java", "module dev.pagetwin.spec {}");
+        write(
+                spec + "Machine.java",
+                "package dev.pagetwin.spec; interface Machine { static int size() { return 1; } }");
+        write(
+                spec + "op/Op.java",
+                "package dev.pagetwin.spec.op; public sealed interface Op permits dev.pagetwin.spec.op.vma.Zap {}");
+        write(
+                spec + "op/vma/Zap.java",
+                "package dev.pagetwin.spec.op.vma; public record Zap() implements dev.pagetwin.spec.op.Op {}");
+        assertThat(launch("").code()).isZero();
+
+        Subprocess.Result edited = launch("sed -i 's/return 1/return 2/' " + spec + "Machine.java");
+        assertThat(edited.code()).as(edited.err()).isZero();
+        assertThat(edited.err()).contains(BY_MAVEN);
     }
 
     private static void eachProgramHasItsOwnJar() {
