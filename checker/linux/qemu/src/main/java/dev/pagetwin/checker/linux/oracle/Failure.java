@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.List;
@@ -28,6 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterFile if the kernel crashed while the leak check read a file such as {@code /proc/slabinfo}, its path;
  *     else null. See {@link CounterFileRemark}
  * @param breachEvents if the detail reports a broken rule for page tables and TLBs, the events in it; else empty
+ * @param leakCounter for a leak, the counter that has drifted. Null for other failures, and for a saved leak whose
+ *     subject names no known counter
  */
 public record Failure(
         Kind kind,
@@ -40,7 +43,8 @@ public record Failure(
         List<String> raceStacks,
         String rule,
         @Nullable String counterFile,
-        List<BreachReport.Event> breachEvents) {
+        List<BreachReport.Event> breachEvents,
+        @Nullable LeakCounter leakCounter) {
     /** The {@link #call} of a failure that belongs to no call. Calls are numbered from 1. */
     public static final int NO_CALL = 0;
 
@@ -150,7 +154,7 @@ public record Failure(
 
     // Creating a failure.
 
-    /** A failure without the stacks of its races, a broken rule, a counter file or the events of a breach. */
+    /** A failure without the stacks of its races, a broken rule, a counter file, breach events or a leak counter. */
     public Failure(
             Kind kind,
             String subject,
@@ -170,7 +174,8 @@ public record Failure(
                 /* raceStacks= */ List.of(),
                 /* rule= */ "",
                 /* counterFile= */ null,
-                /* breachEvents= */ List.of());
+                /* breachEvents= */ List.of(),
+                /* leakCounter= */ null);
     }
 
     /** A failure that has no subject. */
@@ -182,6 +187,13 @@ public record Failure(
     /** A wrong value that a process has observed. */
     static Failure ofWrongValue(Kind kind, String subject, int call, String message, Violation.Mismatch mismatch) {
         return new Failure(kind, subject, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
+    }
+
+    /** A leak that moves a counter by {@code amount} in each run. {@code pageSize} is in bytes. */
+    static Failure ofLeak(LeakCounter counter, long amount, int pageSize) {
+        String message = counter.describe(amount, pageSize);
+        return new Failure(Kind.LEAK, counter.name(), NO_CALL, message, /* detail= */ "", /* mismatch= */ null, amount)
+                .withLeakCounter(counter);
     }
 
     /** A state that breaks the invariant with this name. */
@@ -208,7 +220,8 @@ public record Failure(
                 /* raceStacks= */ List.of(),
                 rule,
                 /* counterFile= */ null,
-                /* breachEvents= */ List.of());
+                /* breachEvents= */ List.of(),
+                /* leakCounter= */ null);
     }
 
     /**
@@ -234,6 +247,11 @@ public record Failure(
     /** Whether two failures have the same kind and subject. */
     public boolean sameAs(Failure other) {
         return identity().equals(other.identity());
+    }
+
+    /** Whether this is a leak of objects from a slab cache. */
+    public boolean isSlabLeak() {
+        return leakCounter != null && leakCounter.isSlab();
     }
 
     /**
@@ -337,7 +355,8 @@ public record Failure(
                 /* raceStacks= */ List.of(),
                 rule,
                 counterFile,
-                breachEvents);
+                breachEvents,
+                leakCounter);
     }
 
     /** Returns a copy that says that the crash came while a leak counter's file was read. */
@@ -354,7 +373,8 @@ public record Failure(
                 /* raceStacks= */ List.of(),
                 rule,
                 CounterFileRemark.safePathOrNull(path),
-                breachEvents);
+                breachEvents,
+                leakCounter);
     }
 
     /** Returns a copy with another call number. */
@@ -370,7 +390,8 @@ public record Failure(
                 raceStacks,
                 rule,
                 counterFile,
-                breachEvents);
+                breachEvents,
+                leakCounter);
     }
 
     /** Returns a copy whose detail is the report of a crash or breach that came after this failure. */
@@ -381,13 +402,64 @@ public record Failure(
     /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
         return new Failure(
-                kind, subject, call, message, text, mismatch, amount, raceStacks, rule, counterFile, breachEvents);
+                kind,
+                subject,
+                call,
+                message,
+                text,
+                mismatch,
+                amount,
+                raceStacks,
+                rule,
+                counterFile,
+                breachEvents,
+                leakCounter);
     }
 
     /** This failure with other {@link #breachEvents}. */
     public Failure withBreachEvents(List<BreachReport.Event> events) {
         return new Failure(
-                kind, subject, call, message, detail, mismatch, amount, raceStacks, rule, counterFile, events);
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                mismatch,
+                amount,
+                raceStacks,
+                rule,
+                counterFile,
+                events,
+                leakCounter);
+    }
+
+    /**
+     * Completes a failure that was read from a file or from JSON. These store a {@link #leakCounter} only by its name,
+     * as the subject. Any failure but a leak is returned unchanged.
+     *
+     * @param pageSize the page size of the kernel that has failed, in bytes
+     */
+    public Failure withLeakCounterFromSubject(int pageSize) {
+        if (kind != Kind.LEAK) {
+            return this;
+        }
+        return withLeakCounter(LeakCounter.named(subject, pageSize).orElse(null));
+    }
+
+    private Failure withLeakCounter(@Nullable LeakCounter counter) {
+        return new Failure(
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                mismatch,
+                amount,
+                raceStacks,
+                rule,
+                counterFile,
+                breachEvents,
+                counter);
     }
 
     /** This failure with other {@link #raceStacks}. */
@@ -403,6 +475,7 @@ public record Failure(
                 List.copyOf(lines),
                 rule,
                 counterFile,
-                breachEvents);
+                breachEvents,
+                leakCounter);
     }
 }

@@ -20,15 +20,7 @@ record Leaks(List<Failure> reported, List<Failure> implied) {
         List<Failure> reported = new ArrayList<>();
         List<Failure> implied = new ArrayList<>();
         drift.forEach((counter, amount) -> {
-            String message = counter.describe(amount, vm.pageSize());
-            Failure failure = new Failure(
-                    Failure.Kind.LEAK,
-                    counter.name(),
-                    Failure.NO_CALL,
-                    message,
-                    /* detail= */ "",
-                    /* mismatch= */ null,
-                    amount);
+            Failure failure = Failure.ofLeak(counter, amount, vm.pageSize());
             if (counter.isPrimary()) {
                 reported.add(failure);
             } else if (!Usage.isReclaimable(vm, counter)) {

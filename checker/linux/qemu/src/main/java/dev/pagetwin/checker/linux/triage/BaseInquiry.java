@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -138,12 +137,12 @@ final class BaseInquiry {
      * object.
      */
     private Optional<Judgement> lookInOtherSlabCaches() {
-        if (!isSlabLeak(finding.failure())) {
+        if (!finding.failure().isSlabLeak()) {
             return Optional.empty();
         }
         List<Failure> withPatch = runUpToFailure(disputed.patched()).allFailures();
         for (Failure onBase : runUpToFailure(base).allFailures()) {
-            boolean leaksOnlyOnBase = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
+            boolean leaksOnlyOnBase = onBase.isSlabLeak() && withPatch.stream().noneMatch(onBase::sameAs);
             if (leaksOnlyOnBase && onBase.amount() >= finding.failure().amount()) {
                 log(Question.OTHER_SLAB_CACHE, Answer.FAILS);
                 return Optional.of(disputed.excusePatch(Rule.BASE_FAILS_TOO));
@@ -151,13 +150,6 @@ final class BaseInquiry {
         }
         log(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
         return Optional.empty();
-    }
-
-    private boolean isSlabLeak(Failure failure) {
-        return failure.kind() == Failure.Kind.LEAK
-                && LeakCounter.named(failure.subject(), disputed.kernel().pageSize())
-                        .filter(LeakCounter::isSlab)
-                        .isPresent();
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.LeakDetector.CacheGrowth;
@@ -23,15 +22,12 @@ final class BoundedCaches {
 
     /** Runs programs on the patched kernel. */
     private final Runner patched;
-    /** The features of that kernel. */
-    private final Capabilities kernel;
 
     /** The leaks that have turned out to be a bounded cache. */
     private final Set<Failure.Identity> falseLeaks = new HashSet<>();
 
-    BoundedCaches(Runner patched, Capabilities kernel) {
+    BoundedCaches(Runner patched) {
         this.patched = patched;
-        this.kernel = kernel;
     }
 
     /**
@@ -81,13 +77,10 @@ final class BoundedCaches {
      * bounded cache.
      */
     private CacheGrowth slabCacheGrowth(Finding finding) {
-        Failure failure = finding.failure();
-        if (failure.kind() != Failure.Kind.LEAK) {
+        LeakCounter counter = finding.failure().leakCounter();
+        if (counter == null || !counter.isSlab() || counter.isPrimary()) {
             return CacheGrowth.UNKNOWN;
         }
-        return LeakCounter.named(failure.subject(), kernel.pageSize())
-                .filter(counter -> counter.isSlab() && !counter.isPrimary())
-                .map(counter -> patched.leakDetector(finding.programs()).growthAfter(counter, CACHE_FILLING_RUNS))
-                .orElse(CacheGrowth.UNKNOWN);
+        return patched.leakDetector(finding.programs()).growthAfter(counter, CACHE_FILLING_RUNS);
     }
 }

@@ -81,7 +81,7 @@ public final class Judge {
         this.progress = new TriageProgress();
         this.baseJudge =
                 base == null ? null : new BaseJudge(patched, base, kernel, changedCode, baseBugs, progress, stop);
-        this.boundedCaches = new BoundedCaches(patched, kernel);
+        this.boundedCaches = new BoundedCaches(patched);
         this.stop = stop;
     }
 
@@ -147,8 +147,10 @@ public final class Judge {
         if (failure.kind() != Failure.Kind.LEAK) {
             return false;
         }
-        String counterName = failure.subject();
-        return LeakCounter.needsRepetitionByName(counterName) && unshrunk.reproduceOn(patched) == null;
+        LeakCounter counter = failure.leakCounter();
+        // A saved leak may name an unknown counter, which is assumed to need repetition.
+        boolean needsRepetition = counter == null || counter.needsRepetition();
+        return needsRepetition && unshrunk.reproduceOn(patched) == null;
     }
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */

@@ -78,15 +78,22 @@ final class CounterSums {
         return pageSize / 1024 * ptesPerTable;
     }
 
+    static LeakCounter swapSlots() {
+        return balanced(
+                "swap slots",
+                meminfo("SwapTotal"),
+                meminfo("SwapFree").negated(),
+                meminfo("SwapCached").negated());
+    }
+
+    static LeakCounter pages() {
+        return balanced("pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages"));
+    }
+
     private static List<LeakCounter> ofPagesAndSwap() {
         return List.of(
-                balanced(
-                        "swap slots",
-                        meminfo("SwapTotal"),
-                        meminfo("SwapFree").negated(),
-                        meminfo("SwapCached").negated()),
-                balanced(
-                        "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
+                swapSlots(),
+                pages(),
                 balanced("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
                 balanced("mlocked pages", vmstat("mlock")),
                 balanced("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),

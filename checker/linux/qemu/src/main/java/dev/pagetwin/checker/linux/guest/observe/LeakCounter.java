@@ -84,17 +84,15 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Returns the leak counter with this {@link #name}, as a counterexample records it. {@code pageSize} is in bytes.
+     * Returns the leak counter with this {@link #name}, for reading a saved failure. {@code pageSize} is in bytes.
      */
     public static Optional<LeakCounter> named(String name, int pageSize) {
         return Optional.ofNullable(CounterNames.find(name, CounterCatalog.of(pageSize)));
     }
 
-    /** {@link #needsRepetition} for the leak counter with this name. An unknown counter is assumed to need it. */
-    public static boolean needsRepetitionByName(String name) {
-        // Any page size will do: it affects the paths of a counter's files, but not the counter's type.
-        Optional<LeakCounter> counter = named(name, CounterCatalog.SMALLEST_PAGE_SIZE);
-        return counter.isEmpty() || counter.get().needsRepetition();
+    /** The counters of saved MTE tags, of swap slots and of pages. {@code pageSize} is in bytes. */
+    public static List<LeakCounter> ofSavedTagsSlotsAndPages(int pageSize) {
+        return List.of(ofSavedTags(pageSize), CounterSums.swapSlots(), CounterSums.pages());
     }
 
     /** The name under which a drift is reported, such as {@code swap slots} or {@code decrements of swap slots}. */

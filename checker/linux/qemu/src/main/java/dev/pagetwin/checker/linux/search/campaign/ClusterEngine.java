@@ -28,6 +28,7 @@ import java.util.UUID;
 public final class ClusterEngine implements Engine {
     private final Cluster cluster;
     private final int maxParallelTasks;
+    private final int pageSize;
     /** The kernels, in the form in which they are sent to the cluster's workers. */
     private final Shipment shipment;
 
@@ -58,6 +59,7 @@ public final class ClusterEngine implements Engine {
         }
         this.cluster = cluster;
         this.maxParallelTasks = maxParallelTasks;
+        this.pageSize = campaign.kernel().pageSize();
         this.shipment = new Shipment(
                 UUID.randomUUID(),
                 Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
@@ -98,7 +100,7 @@ public final class ClusterEngine implements Engine {
             List<String[]> replies = cluster.run(batches);
             for (int i = 0; i < waiting.size(); i++) {
                 String[] repliesOfTask = replies.get(i % tasks);
-                ready.add(Codec.decode(repliesOfTask[i / tasks], RemoteBatch.Reply.class));
+                ready.add(Codec.decode(repliesOfTask[i / tasks], RemoteBatch.Reply.class, pageSize));
             }
             waiting.clear();
         } catch (IOException e) {

@@ -32,6 +32,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -40,18 +41,10 @@ import java.util.function.Function;
  * such as test programs, become JSON strings.
  */
 final class Codec {
-    private static final RecordFormat FORMAT = new RecordFormat(new GsonBuilder()
-            .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
-            .registerTypeAdapter(Call.class, asText(Call::toString, Call::parse))
-            .registerTypeAdapter(Feature.class, asText(Feature::name, Feature::named))
-            .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
-            .registerTypeAdapter(BitSet.class, asText(Codec::toRunLengths, Codec::fromRunLengths))
-            .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
-            .registerTypeAdapter(State.class, asText(State::toString, State::parse))
-            .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
-            .registerTypeHierarchyAdapter(KernelInput.class, asText(Codec::printInput, Codec::parseInput))
-            .registerTypeAdapter(Failure.class, new FailureAdapter())
-            .registerTypeAdapter(Job.class, new JobAdapter()));
+    /** Stands for the page size when writing, and when reading a record that holds no failure. */
+    private static final int NO_PAGE_SIZE = 0;
+
+    private static final Map<Integer, RecordFormat> FORMATS_BY_PAGE_SIZE = new ConcurrentHashMap<>();
 
     /** Wraps a list of jobs, which may be of different classes, in a record that {@link #encode} accepts. */
     record Jobs(List<Job> jobs) {}
@@ -59,16 +52,45 @@ final class Codec {
     private Codec() {}
 
     static String encode(Record value) {
-        return FORMAT.encode(value);
+        return format(NO_PAGE_SIZE).encode(value);
     }
 
     /**
-     * The inverse of {@link #encode}.
+     * The inverse of {@link #encode}, for a record that holds no {@link Failure}.
      *
      * @throws FormatException unless this version of pagetwin could have written the text
      */
     static <T extends Record> T decode(String text, Class<T> type) {
-        return FORMAT.decode(text, type);
+        return decode(text, type, NO_PAGE_SIZE);
+    }
+
+    /**
+     * The inverse of {@link #encode}, for a record that may hold failures.
+     *
+     * @param pageSize the kernel's page size in bytes. The JSON lacks it, and some leak counters depend on it
+     * @throws FormatException unless this version of pagetwin could have written the text
+     */
+    static <T extends Record> T decode(String text, Class<T> type, int pageSize) {
+        return format(pageSize).decode(text, type);
+    }
+
+    private static RecordFormat format(int pageSize) {
+        return FORMATS_BY_PAGE_SIZE.computeIfAbsent(pageSize, Codec::newFormat);
+    }
+
+    private static RecordFormat newFormat(int pageSize) {
+        return new RecordFormat(new GsonBuilder()
+                .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
+                .registerTypeAdapter(Call.class, asText(Call::toString, Call::parse))
+                .registerTypeAdapter(Feature.class, asText(Feature::name, Feature::named))
+                .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
+                .registerTypeAdapter(BitSet.class, asText(Codec::toRunLengths, Codec::fromRunLengths))
+                .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
+                .registerTypeAdapter(State.class, asText(State::toString, State::parse))
+                .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
+                .registerTypeHierarchyAdapter(KernelInput.class, asText(Codec::printInput, Codec::parseInput))
+                .registerTypeAdapter(Failure.class, new FailureAdapter(pageSize))
+                .registerTypeAdapter(Job.class, new JobAdapter()));
     }
 
     /**
@@ -98,26 +120,40 @@ final class Codec {
         }
     }
 
-    /** Writes a failure without its {@link Failure#breachEvents}, and reads them back from its detail. */
+    /**
+     * Writes a failure without its {@link Failure#breachEvents} and its {@link Failure#leakCounter}. Reads the events
+     * back from its detail, and the counter from its subject.
+     */
     private static final class FailureAdapter implements JsonSerializer<Failure>, JsonDeserializer<Failure> {
         private static final Gson ALL_FIELDS =
                 new GsonBuilder().serializeNulls().create();
+
+        private final int pageSize;
+
+        FailureAdapter(int pageSize) {
+            this.pageSize = pageSize;
+        }
 
         @Override
         public JsonElement serialize(Failure failure, Type type, JsonSerializationContext context) {
             JsonObject fields = ALL_FIELDS.toJsonTree(failure).getAsJsonObject();
             fields.remove("breachEvents");
+            fields.remove("leakCounter");
             return fields;
         }
 
-        /** @throws JsonParseException if the JSON is no failure, or lacks the detail */
+        /** @throws JsonParseException if the JSON is no failure, or lacks the subject or the detail */
         @Override
         public Failure deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
-            Failure failure = ALL_FIELDS.fromJson(json, Failure.class);
-            if (failure == null || failure.detail() == null) {
-                throw new JsonParseException("found a failure without a detail");
+            if (pageSize == NO_PAGE_SIZE) {
+                throw new JsonParseException("found a failure in a record that should hold none");
             }
-            return failure.withBreachEvents(BreachReport.parseEvents(failure.detail()));
+            Failure failure = ALL_FIELDS.fromJson(json, Failure.class);
+            if (failure == null || failure.subject() == null || failure.detail() == null) {
+                throw new JsonParseException("found a failure without a subject or a detail");
+            }
+            return failure.withBreachEvents(BreachReport.parseEvents(failure.detail()))
+                    .withLeakCounterFromSubject(pageSize);
         }
     }
 

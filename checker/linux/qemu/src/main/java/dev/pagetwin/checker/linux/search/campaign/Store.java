@@ -15,19 +15,21 @@ public final class Store {
     private static final int MAX_BYTES = 1 << 28;
 
     private final Path directory;
+    private final int pageSize;
     private final Consumer<String> problems;
     private boolean writable = true;
 
     /** Each campaign has its own subdirectory of {@code parent}. A failure to write goes to {@code problems}. */
     public Store(Path parent, Campaign campaign, Consumer<String> problems) {
         this.directory = parent.resolve("search-" + campaign.digest());
+        this.pageSize = campaign.kernel().pageSize();
         this.problems = problems;
     }
 
     /** Reads a record. Returns null if its file is missing or damaged, so that the work is done again. */
     public <T extends Record> @Nullable T read(String name, Class<T> type) {
         try {
-            return Codec.decode(RecordFormat.read(directory.resolve(name), MAX_BYTES), type);
+            return Codec.decode(RecordFormat.read(directory.resolve(name), MAX_BYTES), type, pageSize);
         } catch (IOException | FormatException absentOrDamaged) {
             return null;
         }

@@ -50,8 +50,8 @@ final class CexFailureParser {
         this.reader = reader;
     }
 
-    /** Reads the rest of the file, which describes how {@code program} failed. */
-    Failure parse(Program program) {
+    /** Reads the rest of the file, which describes how {@code program} failed. {@code pageSize} is in bytes. */
+    Failure parse(Program program, int pageSize) {
         Failure.Source source = parseEnum(Failure.Source.values(), reader.readField("oracle"));
         // The title of a crash may name the task that crashed. Remove that name.
         String title = Headlines.withoutTask(reader.readField("failure"));
@@ -65,7 +65,7 @@ final class CexFailureParser {
         Detail detail = readDetail();
         // If the kernel crashed while a file of counters was read, the message names that file.
         String counterFile = CounterFileRemark.pathIn(message);
-        return new Failure(
+        Failure failure = new Failure(
                 fromTitle.kind(),
                 fromTitle.subject(),
                 call,
@@ -76,7 +76,9 @@ final class CexFailureParser {
                 detail.raceStacks(),
                 fromTitle.rule(),
                 counterFile,
-                BreachReport.parseEvents(detail.report()));
+                BreachReport.parseEvents(detail.report()),
+                /* leakCounter= */ null);
+        return failure.withLeakCounterFromSubject(pageSize);
     }
 
     /** The lines of detail: a report, which may be followed by a heading and the stacks of racing calls. */

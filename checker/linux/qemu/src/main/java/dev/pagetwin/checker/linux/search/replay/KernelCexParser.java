@@ -48,7 +48,7 @@ final class KernelCexParser {
         }
         reader.readLineStartingWith(KernelCex.SEPARATOR);
 
-        Failure failure = new CexFailureParser(reader).parse(lastProgram);
+        Failure failure = new CexFailureParser(reader).parse(lastProgram, pageSize);
         return new KernelCex(kernel, pageSize, replay, new Finding(earlierPrograms, lastProgram, failure));
     }
 

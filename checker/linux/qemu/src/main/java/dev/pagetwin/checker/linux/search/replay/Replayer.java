@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.search.replay;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
-import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Outcome;
@@ -137,7 +136,7 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
      * @param otherTimingsNote the end of the message, which says how many other timings were tried
      */
     private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
-        if (!features.countsSlabs() && recordsSlabLeak(cex)) {
+        if (!features.countsSlabs() && cex.finding().failure().isSlabLeak()) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }
         String whyAbandoned = outcome.whyAbandoned();
@@ -149,12 +148,5 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";
         return new Result(ReplayEnd.COMPLETED, tested + otherTimingsNote);
-    }
-
-    private static boolean recordsSlabLeak(KernelCex cex) {
-        // The subject of a leak is the name of the counter that grew.
-        return LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
-                .filter(LeakCounter::isSlab)
-                .isPresent();
     }
 }

@@ -30,7 +30,7 @@ final class BlindSpots {
     private BlindSpots() {}
 
     /** Returns why the reproducer may miss a failure that was recorded on a kernel, or {@link #NONE}. */
-    static String ofKernelFailure(Finding finding, int pageSize) {
+    static String ofKernelFailure(Finding finding) {
         Failure failure = finding.failure();
         boolean hasWrongValue = failure.mismatch() != null;
         if (!finding.earlier().isEmpty()) {
@@ -59,14 +59,14 @@ final class BlindSpots {
             case PAGE_TABLES -> PAGE_TABLES_HIDDEN;
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin linux replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin linux replay";
-            case LEAK -> ofLeak(failure, pageSize);
+            case LEAK -> ofLeak(failure);
             case CRASH ->
                 taintsKernel(failure) ? NONE : "this report may not taint the kernel: look for it on the console";
         };
     }
 
-    private static String ofLeak(Failure leak, int pageSize) {
-        LeakCounter counter = LeakCounter.named(leak.subject(), pageSize).orElse(null);
+    private static String ofLeak(Failure leak) {
+        LeakCounter counter = leak.leakCounter();
         if (counter == null) {
             return "no counter is known for this leak: use pagetwin linux replay";
         }

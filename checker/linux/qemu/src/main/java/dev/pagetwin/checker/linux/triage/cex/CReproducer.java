@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.CSources;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Regression;
@@ -38,7 +39,7 @@ public final class CReproducer {
     private static final int MODEL_PAGE_SIZE = 4096;
 
     /** The counters of what the model can leak: saved tags, which come from kmalloc-128, swap slots and pages. */
-    private static final List<String> MODEL_LEAK_COUNTERS = List.of("kmalloc-128 objects", "swap slots", "pages");
+    private static final List<LeakCounter> MODEL_LEAK_COUNTERS = LeakCounter.ofSavedTagsSlotsAndPages(MODEL_PAGE_SIZE);
 
     private CReproducer() {}
 
@@ -53,8 +54,9 @@ public final class CReproducer {
         List<ReproducerCheck> checks = wrongValue == null
                 ? List.of()
                 : List.of(ReproducerCheck.ofRecordedFailure(program, failure.call(), wrongValue));
-        List<String> leakCounters = failure.source() == Failure.Source.LEAK ? List.of(failure.subject()) : List.of();
-        String whyItMayMissFailure = BlindSpots.ofKernelFailure(cex.finding(), cex.pageSize());
+        LeakCounter leakCounter = failure.leakCounter();
+        List<LeakCounter> leakCounters = leakCounter == null ? List.of() : List.of(leakCounter);
+        String whyItMayMissFailure = BlindSpots.ofKernelFailure(cex.finding());
         boolean failsByEndingEarly = Regression.isEarlyEnd(failure);
         ReproducerTables tables = new ReproducerTables(
                 failure.title(),

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  *
  * @param name the name of the test
  * @param checks the values that the calls must observe
- * @param leakCounters the names of the kernel counters that must not keep growing, such as "swap slots"
+ * @param leakCounters the kernel counters that must not keep growing, such as "swap slots"
  * @param blindSpot why the reproducer may miss the failure, or empty; see {@link BlindSpots}
  * @param expectsProcessDeath whether the failure is the death of a process
  * @param mustComplete whether the failure is that the program ends before its last call
@@ -28,7 +28,7 @@ record ReproducerTables(
         int pageSize,
         Program program,
         List<ReproducerCheck> checks,
-        List<String> leakCounters,
+        List<LeakCounter> leakCounters,
         String blindSpot,
         boolean expectsProcessDeath,
         boolean mustComplete,
@@ -137,19 +137,16 @@ record ReproducerTables(
     }
 
     private String leakCountersTable() {
-        String rows = leakCounters.stream().map(this::leakCounterRow).collect(Collectors.joining());
+        String rows =
+                leakCounters.stream().map(ReproducerTables::leakCounterRow).collect(Collectors.joining());
         return array("static const struct leak_counter leak_counters[]", rows + END_MARKER_ROW);
     }
 
-    /** Returns the initializer of a {@code struct leak_counter} of reproducer.h; empty if there is no such counter. */
-    private String leakCounterRow(String counterName) {
-        LeakCounter counter = LeakCounter.named(counterName, pageSize).orElse(null);
-        if (counter == null) {
-            return "";
-        }
+    /** Returns the initializer of a {@code struct leak_counter} of reproducer.h. */
+    private static String leakCounterRow(LeakCounter counter) {
         String label = counter.unit().isEmpty()
-                ? counterName
-                : counterName + " in " + counter.unit().strip();
+                ? counter.name()
+                : counter.name() + " in " + counter.unit().strip();
         StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
         // A counter is a sum of terms. Each term is a factor times a number, which is found by its key in a file such
         // as /proc/meminfo.

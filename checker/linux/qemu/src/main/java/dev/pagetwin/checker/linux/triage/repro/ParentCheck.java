@@ -33,7 +33,7 @@ final class ParentCheck {
     static List<String> statements(KernelCex cex) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
         return switch (failure.kind()) {
-            case LEAK -> leakStatements(failure, cex.pageSize());
+            case LEAK -> leakStatements(failure);
             case WARNING -> crashStatements(failure, "!warned()");
             // A stalled child never ends, so a parent that gets this far has passed.
             case STALL -> crashStatements(failure, "1");
@@ -73,13 +73,13 @@ final class ParentCheck {
      * The statements that read the counter after the warm-up runs, and again after the measured runs. The test fails if
      * the counter has grown by at least half of the recorded leak per run.
      */
-    private static List<String> leakStatements(Failure failure, int pageSize) throws NoShortReproducer {
+    private static List<String> leakStatements(Failure failure) throws NoShortReproducer {
         List<String> lines = new ArrayList<>(List.of(
                 "for (long round = 0, before = 0; !in_child(round ? " + LEAK_RUNS + " : " + WARM_UP_RUNS
                         + "); round++) {",
                 "\tlong now = 0;",
                 ""));
-        for (LeakCounter.Term term : readableTerms(failure, pageSize)) {
+        for (LeakCounter.Term term : readableTerms(failure)) {
             int factor = Math.abs(term.factor());
             lines.add("\tnow " + (term.factor() < 0 ? "-= " : "+= ") + (factor == 1 ? "" : factor + " * ")
                     + "counter(\"" + term.path() + "\", \"" + term.key() + "\");");
@@ -95,9 +95,10 @@ final class ParentCheck {
      * A leak counter is a sum of terms, each a number from a file. Returns the terms that any machine can read. The
      * other terms are small corrections, or belong to the cgroups or the swap device of our guest.
      */
-    private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortReproducer {
-        List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()
-                .flatMap(counter -> counter.terms().stream())
+    private static List<LeakCounter.Term> readableTerms(Failure failure) throws NoShortReproducer {
+        LeakCounter counter = failure.leakCounter();
+        List<LeakCounter.Term> allTerms = counter == null ? List.of() : counter.terms();
+        List<LeakCounter.Term> terms = allTerms.stream()
                 // The C helper cannot read a term that is a column of a table.
                 .filter(term -> !term.isColumn())
                 .filter(term -> term.path().matches("/(proc|sys/devices|sys/kernel/mm|sys/kernel/slab)/.*"))

@@ -131,4 +131,11 @@ class UsageTest {
         Usage after = usage(Map.of("/proc/vmstat", "nr_dirty 0", "console", "vmstat_refresh: nr_dirty -2\n"));
         assertThat(drift(after, before)).isEqualTo(Map.of("decrements of nr_dirty in vmstat", 2L));
     }
+
+    @Test
+    void namesTheCountersOfWhatTheModelCanLeak() {
+        assertThat(LeakCounter.ofSavedTagsSlotsAndPages(4096))
+                .extracting(LeakCounter::name)
+                .containsExactly("kmalloc-128 objects", "swap slots", "pages");
+    }
 }

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CodecTest {
     @ParameterizedTest
@@ -26,12 +28,36 @@ class CodecTest {
 
             assertThat(failure.breachEvents()).isNotEmpty();
             assertThat(json).endsWith("\"counterFile\":null}");
-            assertThat(Codec.decode(json, Failure.class)).isEqualTo(failure);
+            assertThat(Codec.decode(json, Failure.class, FakeVm.PAGE_SIZE)).isEqualTo(failure);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"swap slots", "hugetlb pages", "filp objects", "decrements of zswap entries", "Used in swaps"})
+    void theCounterOfALeakIsReadBackFromItsSubject(String counterName) {
+        try (Runner runner = new Runner(FakeKernel.parse("leak 4 " + counterName + " on mmap"))) {
+            Failure leak = runner.runWithLeakCheck(Program.parse("setup; mmap")).failure();
+            String json = Codec.encode(leak);
+
+            assertThat(leak.leakCounter().name()).isEqualTo(counterName);
+            assertThat(json).endsWith("\"counterFile\":null}");
+            assertThat(Codec.decode(json, Failure.class, FakeVm.PAGE_SIZE)).isEqualTo(leak);
         }
     }
 
     @Test
+    void theCounterOfALeakFitsTheGivenPageSize() {
+        String json = Codec.encode(new Failure(Failure.Kind.LEAK, "hugetlb pages", 0, "message", "", null, 1));
+
+        assertThat(Codec.decode(json, Failure.class, 16384).leakCounter().terms())
+                .anyMatch(term -> term.path().contains("hugepages-32768kB"));
+        assertThatThrownBy(() -> Codec.decode(json, Failure.class)).isInstanceOf(FormatException.class);
+    }
+
+    @Test
     void aFailureWithoutADetailIsRejected() {
-        assertThatThrownBy(() -> Codec.decode("{\"call\":0}", Failure.class)).isInstanceOf(FormatException.class);
+        assertThatThrownBy(() -> Codec.decode("{\"call\":0}", Failure.class, FakeVm.PAGE_SIZE))
+                .isInstanceOf(FormatException.class);
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
@@ -135,7 +136,8 @@ class EnginesTest {
             Job job = Codec.decode(sent.remove(), Codec.Jobs.class).jobs().get(0);
             kinds.add(job.getClass().getName().replaceFirst(".*\\.", ""));
             RemoteBatch.Reply reply = new RemoteBatch.Reply(new Worker(KERNELS, Stop.NEVER).run(job), "", null);
-            return Codec.decode(Codec.encode(reply), RemoteBatch.Reply.class).orThrow();
+            return Codec.decode(Codec.encode(reply), RemoteBatch.Reply.class, FakeVm.PAGE_SIZE)
+                    .orThrow();
         }
 
         @Override

@@ -59,7 +59,8 @@ class CReproducerTest {
             """;
 
     private static String source(Failure.Source source, String title) {
-        return CReproducer.of(KernelCexTest.cex(Failure.parseTitle(source, title)));
+        return CReproducer.of(
+                KernelCexTest.cex(Failure.parseTitle(source, title).withLeakCounterFromSubject(4096)));
     }
 
     private static String checks(String program) {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -20,6 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KernelCexTest {
     static final Program RACE =
@@ -45,8 +49,8 @@ class KernelCexTest {
             String subject = named ? "subject" : "";
             String rule = kind == Failure.Kind.INVARIANT || kind == Failure.Kind.BREACH ? subject : "";
             long amount = kind == Failure.Kind.LEAK ? 4 : 0;
-            KernelCex cex =
-                    cex(new Failure(kind, subject, 0, "message", "", null, amount, List.of(), rule, null, List.of()));
+            KernelCex cex = cex(
+                    new Failure(kind, subject, 0, "message", "", null, amount, List.of(), rule, null, List.of(), null));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
             assertThat(find("Hello,\n" + cex.print())).isEqualTo(cex);
         }
@@ -65,8 +69,34 @@ class KernelCexTest {
                 List.of(),
                 "NoStaleTranslation",
                 "/proc/vmstat",
-                List.of()));
+                List.of(),
+                null));
         assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"swap slots", "hugetlb pages", "filp objects", "decrements of zswap entries", "Used in swaps"})
+    void theCounterOfALeakIsReadBack(String counterName) {
+        try (Runner runner = new Runner(FakeKernel.parse("leak 4 " + counterName + " on mmap"))) {
+            Program program = Program.parse("setup; mmap");
+            Failure leak = runner.runWithLeakCheck(program).failure();
+            KernelCex live = new KernelCex("6.12", FakeVm.PAGE_SIZE, "none", new Finding(program, leak));
+            KernelCex saved = KernelCex.parse("a", live.print());
+
+            assertThat(leak.leakCounter().name()).isEqualTo(counterName);
+            assertThat(saved).isEqualTo(live);
+            assertThat(CReproducer.of(saved)).isEqualTo(CReproducer.of(live)).contains("\t{ \"" + counterName);
+        }
+    }
+
+    @Test
+    void theCounterOfALeakFitsThePageSizeOfTheFile() {
+        Finding leak = new Finding(RACE, new Failure(Failure.Kind.LEAK, "hugetlb pages", 0, "message", "", null, 1));
+        KernelCex saved = KernelCex.parse("a", new KernelCex("6.12", 16384, "none", leak).print());
+
+        assertThat(saved.finding().failure().leakCounter().terms())
+                .anyMatch(term -> term.path().contains("hugepages-32768kB"));
     }
 
     @Test

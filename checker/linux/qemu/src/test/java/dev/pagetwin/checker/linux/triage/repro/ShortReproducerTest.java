@@ -39,8 +39,9 @@ class ShortReproducerTest {
 
     /** The program leaks, or the kernel reports something. */
     static KernelCex cex(String text, String title) {
-        Failure failure =
-                Failure.parseTitle(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
+        Failure failure = Failure.parseTitle(
+                        title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title)
+                .withLeakCounterFromSubject(4096);
         if (failure.kind() == Failure.Kind.REPORT) {
             String headline = "mm/a.c:1: " + title.replaceFirst(" at &.*", "");
             failure = new Failure(failure.kind(), title, 0, headline, "", null, 0);
