@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.checker.linux.oracle.wording.BreachTimeline;
 import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases;
+import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.TlbEntry;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;
@@ -55,14 +56,17 @@ public final class BreachReport {
      * @param table the translation in the page table
      * @param tlb the translations that a TLB may hold
      */
-    public record Event(String what, String table, List<String> tlb) {
+    public record Event(String what, String table, List<TlbEntry> tlb) {
         /**
          * Reads an event from a match of {@link #EVENT}. If the page table line ends in "; was ...", that part is
-         * dropped.
+         * dropped. The text does not mark a stale translation, so each is compared with the page table's entry.
          */
         private static Event of(MatchResult match) {
             String current = String.valueOf(match.group(2)).split(BEFORE_OLD_ENTRY)[0];
-            List<String> held = List.of(String.valueOf(match.group(3)).split(BETWEEN_TRANSLATIONS));
+            List<TlbEntry> held = new ArrayList<>();
+            for (String translation : String.valueOf(match.group(3)).split(BETWEEN_TRANSLATIONS)) {
+                held.add(new TlbEntry(translation, /* stale= */ !translation.equals(current)));
+            }
             return new Event(String.valueOf(match.group(1)), current, held);
         }
     }
@@ -162,7 +166,8 @@ public final class BreachReport {
             lines.add(number + ". " + item.description());
             String oldTable = item.oldTable();
             lines.add(TABLE_LABEL + item.table() + (oldTable == null ? "" : BEFORE_OLD_ENTRY + oldTable));
-            lines.add(TLB_LABEL + String.join(BETWEEN_TRANSLATIONS, item.tlb()));
+            List<String> translations = item.tlb().stream().map(TlbEntry::text).toList();
+            lines.add(TLB_LABEL + String.join(BETWEEN_TRANSLATIONS, translations));
             MmuEvent event = item.event();
             if (event != null) {
                 lines.addAll(stackLines(origins.apply(event).stack()));

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Templates;
-import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
@@ -26,7 +25,7 @@ import java.util.stream.Stream;
  * race. Its row shows the VMAs and memory pages that it has changed. The report is self-contained and has no script.
  *
  * <p>This class fills a map for the template {@code kernel-cex.mustache}, which reads the keys of the map and the
- * components of the private records by name. The <i>base</i> is the kernel without the patch under test.
+ * components of the records in it by name. The <i>base</i> is the kernel without the patch under test.
  */
 public final class KernelCexPage {
 
@@ -52,17 +51,6 @@ public final class KernelCexPage {
      * @param here whether it is the failing call
      */
     private record CallLine(int n, String call, boolean racing, boolean here) {}
-
-    /**
-     * An event, such as a store to a PTE or a TLB flush, that has led to a broken TLB rule.
-     *
-     * @param what the description of the event
-     * @param table the translation that the page table has after the event
-     * @param held the translations that a TLB may then hold
-     */
-    private record EventRow(String what, String table, List<TlbLine> held) {}
-
-    private record TlbLine(String text, boolean stale) {}
 
     private record LegendEntry(String term, String meaning) {}
 
@@ -127,10 +115,8 @@ public final class KernelCexPage {
         values.put("setup", program.setup().toString());
         putColumnsAndFootnotes(values, table, program);
         values.put("steps", steps(program, failure.call(), table));
-        List<EventRow> events =
-                failure.breachEvents().stream().map(KernelCexPage::row).toList();
-        values.put("hasEvents", !events.isEmpty());
-        values.put("events", events);
+        values.put("hasEvents", !failure.breachEvents().isEmpty());
+        values.put("events", failure.breachEvents());
         values.put("hasStack", !failure.detailWithRaceStacks().isEmpty());
         values.put(
                 "stack",
@@ -157,14 +143,6 @@ public final class KernelCexPage {
         values.put("differingCall", table.firstDifferingCall());
         values.put("whereReadingStopped", table.whereReadingStopped());
         values.put("notes", table.notes());
-    }
-
-    /** The row of an event. A translation that the page table does not have is stale. */
-    private static EventRow row(BreachReport.Event event) {
-        List<TlbLine> held = event.tlb().stream()
-                .map(translation -> new TlbLine(translation, !translation.equals(event.table())))
-                .toList();
-        return new EventRow(event.what(), event.table(), held);
     }
 
     private static String expected(Violation.Mismatch mismatch) {

@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeEntry
 import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeTlb;
 import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.hex;
 
+import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.TlbEntry;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;
@@ -43,7 +44,7 @@ public final class BreachTimeline {
             String description,
             String table,
             @Nullable String oldTable,
-            List<String> tlb) {}
+            List<TlbEntry> tlb) {}
 
     private final Breach breach;
     private final MmuPhrases phrases;
@@ -78,7 +79,7 @@ public final class BreachTimeline {
     /** The store; the flush that leaves the old translation in a TLB; the event that needed it to be gone. */
     private void listFailedFlush(Breach.Shortfall flushDefect, @Nullable MmuEvent tooEarly) {
         String table = describeEntry(store.now());
-        List<String> staleTlb = describeTlb(store.was(), store.now());
+        List<TlbEntry> staleTlb = describeTlb(store.was(), store.now());
         addStore();
         Invalidated flush = breach.flush();
         addEvent(flush, phrases.describeShortfall(flushDefect, flush), table, staleTlb);
@@ -136,7 +137,7 @@ public final class BreachTimeline {
 
     /** Adds an event for which the page table and the TLB are shown with the same entry. */
     private void addEventWithoutStaleTlb(MmuEvent event, String description, @Nullable Descriptor entry) {
-        addEvent(event, description, describeEntry(entry), List.of(describeEntry(entry)));
+        addEvent(event, description, describeEntry(entry), describeTlb(/* old= */ null, entry));
     }
 
     private String describeEventThatNeededFlush(@Nullable MmuEvent event) {
@@ -154,7 +155,7 @@ public final class BreachTimeline {
                 : "the thread returns to user space";
     }
 
-    private void addEvent(@Nullable MmuEvent event, String description, String table, List<String> tlb) {
+    private void addEvent(@Nullable MmuEvent event, String description, String table, List<TlbEntry> tlb) {
         items.add(new Item(event, description, table, /* oldTable= */ null, tlb));
     }
 }

@@ -18,6 +18,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * and an ASID names an address space.
  */
 public final class MmuPhrases {
+    /**
+     * A translation that a TLB may hold.
+     *
+     * @param stale whether the page table has another entry; see {@link #describeTlb}
+     */
+    public record TlbEntry(String text, boolean stale) {}
+
+    /**
+     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
+     * written, and otherwise "clean".
+     */
+    private enum Permission {
+        NO_ACCESS("no-access"),
+        DIRTY("dirty"),
+        CLEAN("clean"),
+        READ_ONLY("read-only");
+
+        private final String word;
+
+        Permission(String word) {
+            this.word = word;
+        }
+    }
+
     private final int pageSize;
 
     public MmuPhrases(int pageSize) {
@@ -83,13 +107,30 @@ public final class MmuPhrases {
 
     /**
      * Describes what a TLB may hold after a store: the old entry, the new entry, or both. An invalid (null) entry is
-     * never in a TLB.
+     * never in a TLB. The old entry is stale unless it differs only in bits that a report does not show.
      */
-    public static List<String> describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
+    public static List<TlbEntry> describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
+        TlbEntry current = new TlbEntry(describeEntry(now), /* stale= */ false);
         if (old == null) {
-            return List.of(describeEntry(now));
+            return List.of(current);
         }
-        return now == null ? List.of(describeEntry(old)) : List.of(describeEntry(old), describeEntry(now));
+        if (now == null) {
+            return List.of(new TlbEntry(describeEntry(old), /* stale= */ true));
+        }
+        boolean isOldStale = !agreeInShownBits(old, now);
+        return List.of(new TlbEntry(describeEntry(old), isOldStale), current);
+    }
+
+    /** Whether two entries agree in everything that {@link #describeEntry} shows. */
+    private static boolean agreeInShownBits(Descriptor old, Descriptor now) {
+        return old.frame() == now.frame()
+                && old.table() == now.table()
+                && permission(old) == permission(now)
+                && isDirtyOnlyInSoftware(old) == isDirtyOnlyInSoftware(now)
+                && old.executable() == now.executable()
+                && old.young() == now.young()
+                && old.tagged() == now.tagged()
+                && old.contiguous() == now.contiguous();
     }
 
     /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */
@@ -101,26 +142,26 @@ public final class MmuPhrases {
             return "table " + hex(entry.frame());
         }
         return "frame " + hex(entry.frame())
-                + " " + permission(entry)
-                + (entry.softwareDirty() && !entry.dirty() ? " sw-dirty" : "")
+                + " " + permission(entry).word
+                + (isDirtyOnlyInSoftware(entry) ? " sw-dirty" : "")
                 + (entry.executable() ? " exec" : "")
                 + (entry.young() ? "" : " old")
                 + (entry.tagged() ? " tagged" : "")
                 + (entry.contiguous() ? " cont" : "");
     }
 
-    /**
-     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
-     * written, and otherwise "clean".
-     */
-    private static String permission(Descriptor entry) {
+    private static boolean isDirtyOnlyInSoftware(Descriptor entry) {
+        return entry.softwareDirty() && !entry.dirty();
+    }
+
+    private static Permission permission(Descriptor entry) {
         if (!entry.user()) {
-            return "no-access";
+            return Permission.NO_ACCESS;
         }
         if (entry.dirty()) {
-            return "dirty";
+            return Permission.DIRTY;
         }
-        return entry.writable() ? "clean" : "read-only";
+        return entry.writable() ? Permission.CLEAN : Permission.READ_ONLY;
     }
 
     /** Writes a frame number or an address, as in "0x4a2". */

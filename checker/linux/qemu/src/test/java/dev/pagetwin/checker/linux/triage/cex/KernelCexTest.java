@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation;
@@ -97,6 +98,23 @@ class KernelCexTest {
 
         assertThat(saved.finding().failure().leakCounter().terms())
                 .anyMatch(term -> term.path().contains("hugepages-32768kB"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"no-flush on mlock", "fold-in-place 2 on mlock"})
+    void theStaleTranslationsOfABreachAreReadBack(String bug) {
+        try (Runner runner = new Runner(FakeKernel.parse(bug))) {
+            Program program = Program.parse("setup; mmap; store data=1; mlock");
+            Finding breach = new Finding(program, runner.run(program).failure());
+            KernelCex live = new KernelCex("6.12", FakeVm.PAGE_SIZE, "none", breach);
+            KernelCex saved = KernelCex.parse("a", live.print());
+
+            assertThat(saved.finding().failure().breachEvents())
+                    .isEqualTo(breach.failure().breachEvents());
+            assertThat(KernelCexPage.html(saved))
+                    .isEqualTo(KernelCexPage.html(live))
+                    .contains("<b>stale</b> frame");
+        }
     }
 
     @Test
