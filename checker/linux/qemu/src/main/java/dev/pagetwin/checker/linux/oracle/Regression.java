@@ -186,7 +186,7 @@ public final class Regression {
      */
     public static boolean isShownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
-            return regression.subject().equals(outcome.whyAbandoned());
+            return outcome.whyAbandoned() != null && regression.sameAs(earlyEndFailure(outcome));
         }
         Violation.Mismatch mismatch = regression.mismatch();
         Trace.Completion completion = outcome.trace().completion(regression.call());

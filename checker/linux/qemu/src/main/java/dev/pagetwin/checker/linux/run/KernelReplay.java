@@ -192,9 +192,9 @@ public final class KernelReplay {
         Finding change = input.cex().finding();
         run.releaseVms();
         // A value is null if the program fails on that kernel, or lacks the recorded call.
-        String patchedValue = Change.valueOn(runner.image(), change);
+        String patchedValue = Change.valueOfSavedChangeOn(runner.image(), change);
         // Without a base, compare the value with itself, so that no difference is reported.
-        String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
+        String baseValue = base == null ? patchedValue : Change.valueOfSavedChangeOn(base.image(), change);
         ReplayedChange evidence = new ReplayedChange(
                 input.name(),
                 change.failure(),

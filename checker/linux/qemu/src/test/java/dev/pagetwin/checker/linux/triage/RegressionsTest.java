@@ -7,6 +7,9 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.FixCheck;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
@@ -79,6 +82,20 @@ class RegressionsTest {
         assertThat(KernelCex.parse("", cex.print())).isEqualTo(cex);
         assertThat(CReproducer.of(cex)).contains(".must_complete = 1");
         assertThat(judgement(patched, patched)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"executor-error 12 fork on mlock, true", "executor-error 22 fork on mlock, false", "'', false"})
+    void anEarlyEndIsShownOnlyByARunThatEndsForTheSameReason(String kernel, boolean isShown) {
+        Finding live = judgement("executor-error 12 fork on mlock", "").finding();
+        Finding saved = KernelCex.parse("", new KernelCex("0.0", FakeVm.PAGE_SIZE, "", live).print())
+                .finding();
+        try (Runner runner = JudgeTest.runner(kernel)) {
+            Outcome outcome = runner.run(live.program());
+
+            assertThat(Regression.isShownBy(outcome, live.failure())).isEqualTo(isShown);
+            assertThat(Regression.isShownBy(outcome, saved.failure())).isEqualTo(isShown);
+        }
     }
 
     @ParameterizedTest

@@ -113,10 +113,10 @@ public final class Behaviour {
     }
 
     /**
-     * Returns the value of the observable whose {@code toString()} equals {@code subject}. The title of a saved failure
-     * names an observable in this form. Returns 0 if the observable was not seen.
+     * Returns the value of the observable that a counterexample file names, or 0 if it was not seen. The file has only
+     * the observable's {@code toString()}, as the subject of its failure.
      */
-    public String value(String subject) {
+    public String valueOfSavedSubject(String subject) {
         for (Observable observable : values.keySet()) {
             if (observable.toString().equals(subject)) {
                 return value(observable);

@@ -29,6 +29,9 @@ final class CounterCatalog {
 
     private static final String SLABS = "/sys/kernel/slab/";
 
+    /** The start of the paths of the kmalloc caches. */
+    static final String KMALLOC_SLABS = SLABS + "kmalloc-";
+
     /**
      * The form that a counter's name from the kernel must have. A counter with any other name is dropped, because the
      * names end up in paths and C strings.
@@ -45,6 +48,7 @@ final class CounterCatalog {
 
     private final List<LeakCounter> sums;
     private final List<LeakCounter> sysfsCounters;
+    private final LeakCounter unaccounted;
 
     /** A file with a counter on each line. The {@code delimiter} follows the counter's name. */
     record StatisticsFile(String label, String path, String delimiter) {
@@ -61,6 +65,7 @@ final class CounterCatalog {
     private CounterCatalog(int pageSize) {
         sums = CounterSums.all(pageSize);
         sysfsCounters = SysfsCounters.all(pageSize);
+        unaccounted = CounterSums.unaccounted(pageSize);
     }
 
     /** Returns the catalog for kernels with pages of this many bytes. */
@@ -70,6 +75,11 @@ final class CounterCatalog {
 
     List<LeakCounter> sums() {
         return sums;
+    }
+
+    /** The counter of the memory that no other counter explains. It is one of the {@link #sums}. */
+    LeakCounter unaccounted() {
+        return unaccounted;
     }
 
     List<LeakCounter> sysfsCounters() {

@@ -23,12 +23,9 @@ import java.util.Set;
  * <p>The names of these counters must not change, because saved counterexamples and lists of known failures use them.
  */
 final class CounterSums {
-    /**
-     * Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped.
-     */
-    static final String UNACCOUNTED = "unaccounted memory";
+    /** The bytes that are still charged to removed cgroups. */
+    static final Term REMOVED_CHARGES = removedCgroups("memory.current", /* key= */ "");
 
-    static final String REMOVED_CHARGES = "bytes charged to removed cgroups";
     /** The file with the number of pages that the RAM disk (brd) holds. */
     static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
@@ -60,12 +57,12 @@ final class CounterSums {
         List<LeakCounter> counters = new ArrayList<>(ofPagesAndSwap());
         counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
         counters.add(cached("removed cgroups", removedCgroups("cgroup.stat", "nr_dying_descendants ")));
-        counters.add(cached(REMOVED_CHARGES, removedCgroups("memory.current", /* key= */ "")));
+        counters.add(cached("bytes charged to removed cgroups", REMOVED_CHARGES));
         // The slab caches that mm uses most. The guest boots with poisoning enabled for them.
         for (String cache : BootParameters.POISONED_SLABS) {
             counters.add(CounterCatalog.slab(cache));
         }
-        counters.add(unaccounted(pageSize / 1024));
+        counters.add(unaccounted(pageSize));
         return counters;
     }
 
@@ -148,9 +145,12 @@ final class CounterSums {
     /**
      * The memory that nothing explains, in kB: the pages that were allocated, minus those that were freed, minus every
      * use that the kernel counts. {@code MemFree} would be less exact, because it depends on how many free pages the
-     * per-CPU lists hold.
+     * per-CPU lists hold. {@code pageSize} is in bytes.
+     *
+     * <p>For example, this counter reveals a new folio whose last reference was not dropped.
      */
-    private static LeakCounter unaccounted(int pageKilobytes) {
+    static LeakCounter unaccounted(int pageSize) {
+        int pageKilobytes = pageSize / 1024;
         List<Term> terms = new ArrayList<>();
         for (String key :
                 List.of("Active", "Inactive", "Unevictable", "Slab", "PageTables", "Hugetlb", "HardwareCorrupted")) {
@@ -163,7 +163,7 @@ final class CounterSums {
         terms.add(new Term(-pageKilobytes, CounterFiles.VMSTAT, "nr_zspages "));
         terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
         terms.add(minusKernelTables(pageKilobytes));
-        return new LeakCounter(UNACCOUNTED, Type.CACHED, Direction.UP, terms);
+        return new LeakCounter("unaccounted memory", Type.CACHED, Direction.UP, terms);
     }
 
     /**

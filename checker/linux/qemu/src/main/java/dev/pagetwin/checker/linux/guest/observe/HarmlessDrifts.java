@@ -16,7 +16,6 @@ public final class HarmlessDrifts {
     /** Whether this program may make the counter drift on a correct kernel. */
     public static boolean isPossible(LeakCounter counter, Program program) {
         Call setup = program.setup(); // the program's settings
-        String quantity = counter.quantity();
         String path = counter.terms().get(0).path();
         String key = counter.terms().get(0).key();
         // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
@@ -41,7 +40,8 @@ public final class HarmlessDrifts {
         }
         // With the setting KMEM, kernel memory is charged to cgroups. Each new slab then allocates a kmalloc object for
         // its cgroup pointers, which lives as long as the slab. Also, objects that stay in a cache stay charged.
-        boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
+        boolean movedByCharging =
+                path.startsWith(CounterCatalog.KMALLOC_SLABS) || path.equals(CounterSums.REMOVED_CHARGES.path());
         return setup.has(Arg.KMEM) && movedByCharging;
     }
 }

@@ -32,7 +32,7 @@ final class LeakCounterReader {
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
-            } else if (!counter.isSlab() && canAddUp(counter, files, countsSlabs)) {
+            } else if (!counter.isSlab() && canAddUp(counter, catalog, files, countsSlabs)) {
                 values.put(counter, sum(counter, files));
             }
         }
@@ -77,11 +77,12 @@ final class LeakCounterReader {
      * such as allocations minus frees, needs all its terms. If a patch renamed the counter of frees, the difference
      * would grow for ever and look like a leak.
      */
-    private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
-        // UNACCOUNTED is the allocated memory minus all known uses, so every use must be known. Two cases prevent that.
-        // A kernel without exact slab counts may be a KASAN kernel, and KASAN allocates pages of its own. A kernel
-        // without the file BRD_PAGES does not tell how many pages the RAM disk holds.
-        if (counter.quantity().equals(CounterSums.UNACCOUNTED)
+    private static boolean canAddUp(
+            LeakCounter counter, CounterCatalog catalog, CounterFiles files, boolean countsSlabs) {
+        // Unaccounted memory is the allocated memory minus all known uses, so every use must be known. Two cases
+        // prevent that. A kernel without exact slab counts may be a KASAN kernel, and KASAN allocates pages of its own.
+        // A kernel without the file BRD_PAGES does not tell how many pages the RAM disk holds.
+        if (counter.equals(catalog.unaccounted())
                 && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
             return false;
         }

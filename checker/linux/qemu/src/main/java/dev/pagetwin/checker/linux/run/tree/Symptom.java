@@ -51,7 +51,7 @@ interface Symptom {
      */
     static Symptom ofChange(Change change) {
         return kernel -> {
-            String value = Change.valueOn(kernel.image(), change.counterexample());
+            String value = change.valueOn(kernel.image());
             return value == null
                     ? Mark.UNTESTABLE
                     : badIf(value.equals(change.difference().now()));

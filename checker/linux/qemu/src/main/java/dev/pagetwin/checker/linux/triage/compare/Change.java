@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage.compare;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -98,10 +99,27 @@ public record Change(
     }
 
     /**
-     * Replays a {@link #counterexample} on a kernel, and returns the value of its observable. Returns null if the
-     * program fails there, or lacks the recorded call.
+     * Replays the {@link #counterexample} on a kernel, and returns the value of this change's observable. Returns null
+     * if the program fails there.
      */
-    public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
+    public @Nullable String valueOn(Vm.Image kernel) {
+        Behaviour behaviour = behaviourOn(kernel, counterexample);
+        return behaviour == null ? null : behaviour.value(difference.observable());
+    }
+
+    /**
+     * Like {@link #valueOn}, for a counterexample that was read from a file. Also returns null if the program lacks the
+     * recorded call.
+     */
+    public static @Nullable String valueOfSavedChangeOn(Vm.Image kernel, Finding saved) {
+        Behaviour behaviour = behaviourOn(kernel, saved);
+        return behaviour == null
+                ? null
+                : behaviour.valueOfSavedSubject(saved.failure().subject());
+    }
+
+    /** Replays a counterexample. Returns null if the program fails, or lacks the recorded call. */
+    private static @Nullable Behaviour behaviourOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
         int differingCall = counterexample.failure().call();
         Program beforeCall = ProgramSlice.through(whole, differingCall - 1);
@@ -109,11 +127,10 @@ public record Change(
             // The program ends before that call, so there is nothing to observe.
             return null;
         }
-        String observable = counterexample.failure().subject();
         try (Runner runner = new Runner(kernel)) {
             MeteredKernel metered = new MeteredKernel(runner, /* listener= */ unused -> {});
             MeteredKernel.Observed seen = metered.observe(/* earlier= */ null, beforeCall, whole);
-            return seen.outcome().failure() == null ? seen.behaviour().value(observable) : null;
+            return seen.outcome().failure() == null ? seen.behaviour() : null;
         }
     }
 

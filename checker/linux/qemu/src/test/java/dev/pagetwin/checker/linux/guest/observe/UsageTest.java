@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.guest.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,7 @@ class UsageTest {
                 "pgalloc_normal 9\npgfree 5",
                 "/proc/meminfo",
                 "Slab: 8 kB\nActive: 0\nInactive: 0\nUnevictable: 0\nPageTables: 0");
-        assertThat(drift(usage(files), idle)).isEqualTo(Map.of(CounterSums.UNACCOUNTED, 4L));
+        assertThat(drift(usage(files), idle)).isEqualTo(Map.of("unaccounted memory", 4L));
     }
 
     @Test
@@ -137,5 +138,24 @@ class UsageTest {
         assertThat(LeakCounter.ofSavedTagsSlotsAndPages(4096))
                 .extracting(LeakCounter::name)
                 .containsExactly("kmalloc-128 objects", "swap slots", "pages");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            kmalloc-128 objects, true
+            decrements of kmalloc-cg-64 objects, true
+            bytes charged to removed cgroups, true
+            decrements of bytes charged to removed cgroups, true
+            filp objects, false
+            removed cgroups, false
+            bytes of swap charged to the cgroup, false
+            """)
+    void chargingKernelMemoryExcusesOnlyKmallocCachesAndRemovedCharges(String name, boolean isHarmless) {
+        LeakCounter counter = LeakCounter.named(name, 4096).orElseThrow();
+
+        assertThat(HarmlessDrifts.isPossible(counter, Program.parse("setup kmem=yes; mmap")))
+                .isEqualTo(isHarmless);
+        assertThat(HarmlessDrifts.isPossible(counter, Program.parse("setup; mmap")))
+                .isFalse();
     }
 }

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -53,8 +56,14 @@ class ComparisonTest {
             assertThat(change.state()).isEqualTo(State.parse("default; mlock; munmap"));
             assertThat(change.difference()).hasToString("made_up in vmstat is +2, was 0");
             assertThat(change.transitions()).hasSize(2);
-            assertThat(Change.valueOn(FakeKernel.parse(patched), change.counterexample()))
+            assertThat(change.valueOn(FakeKernel.parse(patched))).isEqualTo("+2");
+            assertThat(change.valueOn(FakeKernel.CORRECT)).isEqualTo("0");
+
+            String file = new KernelCex("6.12", FakeVm.PAGE_SIZE, "none", change.counterexample()).print();
+            Finding saved = KernelCex.parse("a.cex", file).finding();
+            assertThat(Change.valueOfSavedChangeOn(FakeKernel.parse(patched), saved))
                     .isEqualTo("+2");
+            assertThat(Change.valueOfSavedChangeOn(FakeKernel.CORRECT, saved)).isEqualTo("0");
         });
     }
 
