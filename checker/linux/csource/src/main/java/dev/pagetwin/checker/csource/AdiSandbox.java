@@ -3,6 +3,7 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.AsmCalls;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.impl.Geometry;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.csource.wasm.AsmCalls;
 import dev.pagetwin.checker.csource.wasm.Clang;
 import dev.pagetwin.checker.csource.wasm.LineProbes;
 import dev.pagetwin.checker.csource.wasm.SourceException;

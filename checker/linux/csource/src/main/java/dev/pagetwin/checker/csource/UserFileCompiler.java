@@ -2,6 +2,7 @@ package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.csource.wasm.AsmCalls;
 import dev.pagetwin.checker.csource.wasm.Clang;
 import dev.pagetwin.checker.csource.wasm.LineProbes;
 import dev.pagetwin.checker.csource.wasm.SourceException;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.wasm;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,10 +13,10 @@ import java.util.stream.Stream;
  * Replaces each non-empty inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
  *
  * <p>SPARC assembly cannot be compiled to WebAssembly. After this rewrite, an instruction such as {@code ldxa} is a
- * call of the imported function {@code pt_asm_ldxa}, which {@link AdiSandbox} implements in Java.
+ * call of the imported function {@code pt_asm_ldxa}, which {@code AdiSandbox} implements in Java.
  */
-final class AsmCalls {
-    static final String PREFIX = "pt_asm_";
+public final class AsmCalls {
+    public static final String PREFIX = "pt_asm_";
 
     /**
      * The operands, without white space, that a template must have for the Java versions of {@code ldxa} and
@@ -40,7 +40,7 @@ final class AsmCalls {
     private AsmCalls() {}
 
     /** Returns the rewritten IR, with a declaration of each function that it now calls. */
-    static String rewrite(String ir) {
+    public static String rewrite(String ir) {
         Map<String, String> declarationsByName = new LinkedHashMap<>();
         List<String> lines = new ArrayList<>();
         for (String line : ir.lines().toList()) {

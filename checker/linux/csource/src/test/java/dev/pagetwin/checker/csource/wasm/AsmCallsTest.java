@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.wasm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
