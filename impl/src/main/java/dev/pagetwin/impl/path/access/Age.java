@@ -120,8 +120,8 @@ public class Age extends KernelPath {
     }
 
     /**
-     * Whether a store can be simulated in the middle of the aging. That is done only where hardware could dirty a
-     * contpte block, a group of PTEs that share one TLB entry, at that time.
+     * Whether a store can be simulated in the middle of the aging. That needs contpte, in which a block of PTEs shares
+     * one TLB entry, and a CPU that marks PTEs dirty in hardware.
      */
     private boolean canSimulateRace() {
         PageTables tables = k.mms.tables();

@@ -119,11 +119,11 @@ public class ZeroPage extends KernelPath {
         if (k.frames.large(pfn)) {
             return Rejection.LARGE;
         }
-        // The page was migrated, so the entry must be replaced with a PTE for the migration's destination.
+        // If the page was migrated, the entry must be replaced with a PTE for the migration's destination.
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
         }
-        // The page belongs to a shmem file.
+        // A page of a shmem file stays in the file.
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }

@@ -252,12 +252,13 @@ public record Counterexample(
     }
 
     /**
-     * A file does not record the source line that has thrown an exception. Returns a copy that has this line from a
-     * replay, if the replay has failed in the same way.
+     * Returns a copy that knows which source line has thrown the exception. A file does not record that line, so it is
+     * taken from a replay. Returns this counterexample if the replay has not failed as recorded.
      *
      * @param replayed the failure of the replay, or null if it has passed
      */
     public Counterexample withThrowSiteOf(@Nullable Divergence replayed) {
+        // Divergences are equal if a file would record the same for them, whatever their lines.
         if (replayed == null || !DivergenceSanitiser.sanitise(replayed).equals(divergence)) {
             return this;
         }

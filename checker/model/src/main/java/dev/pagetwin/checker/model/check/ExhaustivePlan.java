@@ -69,8 +69,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /**
-     * The preset with the design's rules for when tags are saved and zeroed. Unless a bug is wanted or the design is
-     * the reference, a typical preset is also changed to test all four bits of a tag.
+     * The preset with the design's <em>profile</em>, its rules for when tags are saved and zeroed. Unless the search
+     * is for one seeded bug, {@link PresetVariants#forExhaustiveSearch} may also give the preset more tag values.
      */
     private Preset adaptedToDesign(Preset preset) {
         return check.wantedBug() == null
@@ -85,7 +85,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
             return null;
         }
         // Some bugs are recorded as a wrong result of a step. But the design's state goes wrong at an earlier step,
-        // and a search never continues from a wrong state. So for such a bug, any failure has to do.
+        // and a search never continues from a wrong state. So for such a bug, any failure counts.
         boolean showsAsWrongResult = wanted.compare() == Compare.RESULTS;
         return showsAsWrongResult ? null : wanted;
     }

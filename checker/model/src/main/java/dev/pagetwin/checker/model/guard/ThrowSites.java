@@ -67,7 +67,7 @@ public final class ThrowSites {
         return site == null ? ExceptionText.typeAndMessage(e) : site.text();
     }
 
-    /** Whether the exception, or the one that it only wraps, has a line of a user's design on its stack. */
+    /** Whether the exception, or the real failure that it wraps, has a line of a user's design on its stack. */
     public static boolean hasSiteInDesign(Throwable e) {
         return siteInDesign(e) != null;
     }

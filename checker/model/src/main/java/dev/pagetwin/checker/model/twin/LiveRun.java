@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
  * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
  *
- * <p>Before any step, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some settings
- * save time by skipping checks. {@link #checkState} makes the skipped checks of the state, but only on the current one.
+ * <p>Between steps, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some settings
+ * save time by skipping checks of the state. {@link #checkState} makes up for that by checking the current state.
  */
 public final class LiveRun {
     private final Twin twin;

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * </ol>
  */
 public final class SourceCoverage {
-    /** A place where a C function checks for a CPU feature. Its answers say whether the feature was present. */
+    /** A place where a C function checks for a CPU feature. Its answers so far are in {@link #featureTests}. */
     private record FeatureTest(String function, String feature) {
         String describe(Set<Boolean> answers) {
             if (answers.size() > 1) {

@@ -80,7 +80,7 @@ record Rmap(Pfn head, int pages) {
             boolean isSharedOn73 = isShared(m);
             Plan onLinux612 = isSharedOn612 ? shared : exclusive;
             Plan onLinux73 = isSharedOn73 ? shared : exclusive;
-            // Asking for the release makes the test explore both. That is needless if they have picked the same plan.
+            // onLinux612Or73() makes the test explore both versions of Linux, which is needless if their plans agree.
             boolean isSamePlan = onLinux612 == onLinux73;
             return isSamePlan ? onLinux73 : Plans.onLinux612Or73(onLinux612, onLinux73);
         });
@@ -160,8 +160,8 @@ record Rmap(Pfn head, int pages) {
             List<Plan> walks = orders.possibleWalks().stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk. The
-            // key makes one system call walk all folios in the same VMAs in the same order.
+            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk. If a
+            // system call visits several folios that have the same VMAs, the key gives them all the same order.
             return hiddenChoice(orders.key(), walks);
         });
     }

@@ -124,7 +124,7 @@ public enum CallType {
     REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
 
     // These calls are invisible to a process: they may return anything, and must change no data, tag or VMA.
-    // The rules of split and hibernate are Rule.INVISIBLE too, with limits on when a program may make the call.
+    // Rule.SPLIT and Images.HIBERNATE extend Rule.INVISIBLE with limits on when a program may make the call.
     PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
     PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
     COLD("madvise.cold va len", Rule.INVISIBLE),
@@ -228,8 +228,8 @@ public enum CallType {
      */
     public boolean isMemoryAccess() {
         boolean touchesContents = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
-        // The calls punch, truncate and dma take a granule too, but are no accesses. Their rules have a fixed effect,
-        // while what an access does depends on whether it faults and on what it reads.
+        // The calls punch, truncate and dma take a granule too, but are no accesses. Their rules give one effect in
+        // advance, a "fixed" effect. What an access does depends on whether it faults and on what it reads.
         return touchesContents && rule.hasNoFixedEffect();
     }
 

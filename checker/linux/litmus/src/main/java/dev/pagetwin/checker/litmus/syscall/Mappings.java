@@ -34,7 +34,9 @@ final class Mappings {
     static final Rule MREMAP = Rule.succeedingWithEffect(Mappings::acceptsMremap, Mappings::remap)
             .definedOnlyIf(Mappings::canPredictMremap);
 
-    /** Unmaps everything. The call returns the sum of {@code VmLck} and {@code HugetlbPages}, which must then be 0. */
+    /**
+     * Unmaps everything. The executor returns the sum of {@code VmLck} and {@code HugetlbPages}, which must then be 0.
+     */
     static final Rule MUNMAP_ALL = Rule.succeedingWithEffect(
                     Rule.ALWAYS,
                     (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))

@@ -50,7 +50,7 @@ public final class Regression {
      */
     public static boolean needsRunOnBase(Outcome outcome, int first) {
         Program program = outcome.program();
-        // Calls can be compared only up to the first failure, race, SIGKILL or injected failure.
+        // Calls can be compared only up to the first failure, and only as far as comparableCalls() allows.
         int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
         for (int number = first; number <= last; number++) {
             Trace.Completion completion = outcome.trace().completion(number);

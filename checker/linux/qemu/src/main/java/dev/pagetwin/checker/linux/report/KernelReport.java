@@ -55,7 +55,7 @@ public record KernelReport(
         String passMessage) {
     /** Decides where a {@link Note} is shown. The complete report and JSON have every note. */
     public enum Relevance {
-        /** Specific to this run. After a new failure, the terminal omits those on what was and was not tested. */
+        /** Specific to this run. After a new failure, the terminal omits the notes that say what was tested. */
         THIS_RUN,
 
         /**

@@ -20,13 +20,13 @@ import java.util.stream.Stream;
 
 /**
  * Looks for a patched kernel's failure on the <i>base</i>, the kernel without the patch, for a {@link BaseInquiry}. The
- * failing test programs do not show it there. So this class runs <i>variants</i> of them, which make the same calls
- * with another timing, other page frames or other settings.
+ * base has passed the test programs that fail with the patch. So this class runs <i>variants</i> of them, which make
+ * the same calls with another timing, other page frames or other settings.
  *
  * <p>Each {@code try} method returns a judgement if the base fails in a variant, and is empty otherwise.
  */
 final class VariantInquiry {
-    /** The failure with the two kernels. It tells whether another run has shown the same failure. */
+    /** Holds the patched kernel's failure and both kernels, and recognises that failure in another run. */
     private final DisputedFailure disputed;
 
     private final Runner base;
@@ -51,7 +51,7 @@ final class VariantInquiry {
 
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     Optional<Judgement> tryOtherTimings() {
-        // The budget is about the number of calls that the variants may make in each of the two phases of Retiming. A
+        // The budget is roughly how many calls the variants may make, in each of the two phases of Retiming. A
         // possible security bug can get a larger budget. The stream of variants ends when the budget is spent.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
         Stream<Finding> variants = Retiming.variants(base, trimmed, budget);

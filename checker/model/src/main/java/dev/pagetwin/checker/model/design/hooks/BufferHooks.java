@@ -42,8 +42,8 @@ public final class BufferHooks extends Mte {
     /**
      * Initialises the tags when a PTE first makes them accessible.
      *
-     * <p>The body is the same as in {@link Mte}, but lacks that method's {@code Guarantee} annotation, which lets the
-     * kernel's optimised loops skip the call. So this override tests that those loops can also make every call.
+     * <p>The body is the same as in {@link Mte}, whose method has a {@code Guarantee} annotation that lets the
+     * kernel's optimised loops skip the call. This override lacks it, and so tests those loops with every call made.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {

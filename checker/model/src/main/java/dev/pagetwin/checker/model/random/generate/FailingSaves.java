@@ -131,6 +131,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         // Comparing the design's whole state with the specification's is slow. Do that only during the swap-out.
         run.compareEvery(NEVER);
+        // The pages start without tags. storeTags() then gives tags to those that the mask selects.
         run.takeIfEnabled(activities.processActivities().mmap(MM, /* mte= */ false));
         run.takeStepsOf(activities.processActivities().write(MM, START));
         storeTags(run, activities, taggedPageMask);

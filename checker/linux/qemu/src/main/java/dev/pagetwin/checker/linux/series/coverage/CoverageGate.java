@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Coverage falls short if any of these holds:
  *
  * <ul>
- *   <li>none of the changed code is built or can run;
+ *   <li>no changed code is both built and able to run;
  *   <li>lines never ran because the run did not set a new {@link Knob} (a run-time setting, such as a sysctl);
  *   <li>a changed function never ran at all, unless {@link #isOnlyCalledFromChangedBranch} excuses it;
  *   <li>each changed line is folded or exempt (see {@link Status}), so none is known to have run;

@@ -42,7 +42,7 @@ final class StepReader {
     /** The pages that were read after each step, by the number of the step's last call. */
     private final Map<Integer, Map<PageAddress, PageReading>> pagesByStep = new HashMap<>();
 
-    /** The last calls of the steps after which the plugin has read nothing. */
+    /** The steps after which the plugin has failed to read a page, each as the number of its last call. */
     private final SortedSet<Integer> stepsUnreadByPlugin = new TreeSet<>();
 
     private boolean mayHaveReadForeignData;
