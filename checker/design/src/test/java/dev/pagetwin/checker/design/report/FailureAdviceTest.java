@@ -22,8 +22,8 @@ import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Discrepancy;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Mismatch;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -122,7 +122,7 @@ class FailureAdviceTest {
         ThrowSite siteInCoreMm = ThrowSites.find(CaughtExceptions.findRealFailure(inCoreMm));
         Divergence first = cex.divergence();
         Difference inDesign = first.differences().get(0);
-        Mismatch thrown = ((Mismatch.Thrown) inDesign.mismatch()).at(siteInCoreMm);
+        Discrepancy thrown = ((Discrepancy.Thrown) inDesign.discrepancy()).at(siteInCoreMm);
         Difference exception = new Difference(inDesign.place(), inDesign.spec(), inDesign.impl(), thrown);
         Counterexample other =
                 cex.withThrowSiteOf(new Divergence(first.failure(), first.step(), List.of(exception), first.broken()));

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Discrepancy;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Mismatch;
 import dev.pagetwin.checker.model.twin.StatePath;
 import java.util.List;
 import java.util.Locale;
@@ -37,17 +37,18 @@ public final class DivergenceSanitiser {
         String impl = sanitiseColumn(shown.impl(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH);
         StatePath place =
                 path.equals(shown.path()) ? shown.place() : shown.place().printedAs(path);
-        Mismatch mismatch = impl.equals(shown.impl()) ? shown.mismatch() : withMessage(shown.mismatch(), impl);
-        return new Difference(place, spec, impl, mismatch);
+        Discrepancy discrepancy =
+                impl.equals(shown.impl()) ? shown.discrepancy() : withMessage(shown.discrepancy(), impl);
+        return new Difference(place, spec, impl, discrepancy);
     }
 
     /** Gives an exception the message that fits the file. Its original message would not fit in the title either. */
-    private static Mismatch withMessage(Mismatch mismatch, String message) {
-        if (mismatch instanceof Mismatch.Thrown thrown) {
+    private static Discrepancy withMessage(Discrepancy discrepancy, String message) {
+        if (discrepancy instanceof Discrepancy.Thrown thrown) {
             ThrowSite site = thrown.site();
             return site == null ? thrown : thrown.at(site.withMessage(message));
         }
-        return mismatch;
+        return discrepancy;
     }
 
     /**

@@ -26,10 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param place the field, such as {@code page p0 / tags}; {@link #path} gives it as text
  * @param spec the specification's value
  * @param impl the implementation's value
- * @param mismatch what the two values mean, as data
+ * @param discrepancy what the two values mean, as data
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
-public record Difference(StatePath place, String spec, String impl, Mismatch mismatch) {
+public record Difference(StatePath place, String spec, String impl, Discrepancy discrepancy) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
     private static final String HEX_NUMBER = "[0-9a-f]+";
@@ -47,24 +47,24 @@ public record Difference(StatePath place, String spec, String impl, Mismatch mis
         this(StatePath.read(path), spec, impl);
     }
 
-    /** A difference with values as a counterexample file has them. The {@link #mismatch} is read from the values. */
+    /** A difference with values as a counterexample file has them. The {@link #discrepancy} is read from the values. */
     public Difference(StatePath place, String spec, String impl) {
-        this(place, spec, impl, readMismatch(place, spec, impl));
+        this(place, spec, impl, readDiscrepancy(place, spec, impl));
     }
 
-    private static Mismatch readMismatch(StatePath place, String spec, String impl) {
+    private static Discrepancy readDiscrepancy(StatePath place, String spec, String impl) {
         if (place.equals(StatePath.EXCEPTION)) {
-            return new Mismatch.Thrown(ObjectSymbols.in(impl), readExceptionType(impl), /* site= */ null);
+            return new Discrepancy.Thrown(ObjectSymbols.in(impl), readExceptionType(impl), /* site= */ null);
         }
         if (place.equals(StatePath.RESULT)) {
             Result expected = ValueText.parseResult(spec);
             Result found = ValueText.parseResult(impl);
             if (expected != null && found != null) {
-                return new Mismatch.WrongResult(expected, found);
+                return new Discrepancy.WrongResult(expected, found);
             }
         }
         boolean isForeign = isForeignValue(place, withoutRemark(spec), withoutRemark(impl));
-        return new Mismatch.WrongState(ObjectSymbols.in(impl), isForeign);
+        return new Discrepancy.WrongState(ObjectSymbols.in(impl), isForeign);
     }
 
     private static String readExceptionType(String value) {
@@ -80,8 +80,8 @@ public record Difference(StatePath place, String spec, String impl, Mismatch mis
 
     /** A difference in the state. {@code implSymbols} names the pages, addresses and slots in {@code impl}. */
     static Difference of(StatePath place, String spec, String impl, Set<String> implSymbols) {
-        Mismatch mismatch = new Mismatch.WrongState(implSymbols, isForeignValue(place, spec, impl));
-        return new Difference(place, spec, impl, mismatch);
+        Discrepancy discrepancy = new Discrepancy.WrongState(implSymbols, isForeignValue(place, spec, impl));
+        return new Difference(place, spec, impl, discrepancy);
     }
 
     /** A difference whose {@code impl} has free text of the code under test, which is searched for symbols. */
@@ -92,26 +92,27 @@ public record Difference(StatePath place, String spec, String impl, Mismatch mis
     /** A difference in the result of the step. */
     static Difference ofResult(Result expected, Result found) {
         return new Difference(
-                StatePath.RESULT, expected.text(), found.text(), new Mismatch.WrongResult(expected, found));
+                StatePath.RESULT, expected.text(), found.text(), new Discrepancy.WrongResult(expected, found));
     }
 
     /** The difference for a crash. The exception's message is free text, which is searched for symbols. */
     static Difference ofException(Throwable e) {
         String text = ExceptionText.stableText(e);
-        Mismatch thrown = new Mismatch.Thrown(ObjectSymbols.in(text), ExceptionText.stableType(e), ThrowSites.find(e));
+        Discrepancy thrown =
+                new Discrepancy.Thrown(ObjectSymbols.in(text), ExceptionText.stableType(e), ThrowSites.find(e));
         return new Difference(StatePath.EXCEPTION, /* spec= */ "none", text, thrown);
     }
 
     /** The difference for an exception that has ended the progress check, which was taking the steps {@code place}. */
     static Difference ofAbortedCheck(StatePath place, Throwable e) {
         String text = "aborted by " + ExceptionText.stableText(e);
-        Mismatch thrown = new Mismatch.Thrown(ObjectSymbols.in(text), /* type= */ "", ThrowSites.find(e));
+        Discrepancy thrown = new Discrepancy.Thrown(ObjectSymbols.in(text), /* type= */ "", ThrowSites.find(e));
         return new Difference(place, /* spec= */ "completed", text, thrown);
     }
 
     /** Returns a copy whose path has one more part in front, which has the given label. */
     Difference prefixedWith(String label) {
-        return new Difference(place.prefixedWith(label), spec, impl, mismatch);
+        return new Difference(place.prefixedWith(label), spec, impl, discrepancy);
     }
 
     // ---- queries
@@ -129,28 +130,28 @@ public record Difference(StatePath place, String spec, String impl, Mismatch mis
     /** The {@link ObjectSymbols} of the pages, addresses and slots in the place and in the implementation's value. */
     public Set<String> symbols() {
         Set<String> symbols = new LinkedHashSet<>(place.symbols());
-        symbols.addAll(mismatch.symbols());
+        symbols.addAll(discrepancy.symbols());
         return symbols;
     }
 
     /** Whether the step has returned a wrong tag or value to the program. A wrong 0 does not count. */
     boolean returnsForeignValue() {
-        return mismatch instanceof Mismatch.WrongResult result && result.isForeignValue();
+        return discrepancy instanceof Discrepancy.WrongResult result && result.isForeignValue();
     }
 
     /** Whether a page holds data or tags that the program did not store. A wrong 0 does not count. */
     public boolean showsForeignValue() {
-        return mismatch instanceof Mismatch.WrongState state && state.isForeignValue();
+        return discrepancy instanceof Discrepancy.WrongState state && state.isForeignValue();
     }
 
     /** For an exception, the simple name of its class. Empty for any other difference, or if the name is not shown. */
     public String exceptionType() {
-        return mismatch instanceof Mismatch.Thrown thrown ? thrown.type() : "";
+        return discrepancy instanceof Discrepancy.Thrown thrown ? thrown.type() : "";
     }
 
     /** For an exception, the line that has thrown it. Null for any other difference, or if the line is not known. */
     public @Nullable ThrowSite throwSite() {
-        return mismatch instanceof Mismatch.Thrown thrown ? thrown.site() : null;
+        return discrepancy instanceof Discrepancy.Thrown thrown ? thrown.site() : null;
     }
 
     /** Decides {@link #showsForeignValue} for two values without remarks, which have a digit for each tag. */
@@ -196,7 +197,7 @@ public record Difference(StatePath place, String spec, String impl, Mismatch mis
             case "tags" -> owner + " should read tag " + spec + ", reads " + impl;
             case "data" -> owner + " should read value " + spec + ", reads " + impl;
             case "result" ->
-                mismatch instanceof Mismatch.WrongResult result && result.expected() instanceof Result.Value
+                discrepancy instanceof Discrepancy.WrongResult result && result.expected() instanceof Result.Value
                         ? "the program should read " + spec + ", reads " + impl
                         : "the call should return " + spec + ", returns " + impl;
             case "exception" -> "it should not throw, throws " + impl;

@@ -113,7 +113,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** The implementation's result of the step if it differs from the specification's, otherwise {@code specResult}. */
     public Result implResultOrElse(Result specResult) {
         for (Difference difference : differences) {
-            if (difference.mismatch() instanceof Mismatch.WrongResult result) {
+            if (difference.discrepancy() instanceof Discrepancy.WrongResult result) {
                 return result.found();
             }
         }

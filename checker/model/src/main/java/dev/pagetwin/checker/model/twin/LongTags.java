@@ -32,7 +32,7 @@ final class LongTags {
                 difference.place(),
                 specTag + " in granule " + first,
                 implTag + " (" + count + ")",
-                difference.mismatch());
+                difference.discrepancy());
     }
 
     /** See {@link Difference#hidesAmongEqualTags}. */

@@ -67,7 +67,7 @@ class DivergenceTest {
         Difference read = readBack(fresh);
         String name = fresh.toString();
         assertThat(fresh).isEqualTo(read).hasSameHashCodeAs(read);
-        assertThat(fresh.mismatch()).as(name).hasSameClassAs(read.mismatch());
+        assertThat(fresh.discrepancy()).as(name).hasSameClassAs(read.discrepancy());
         assertThat(fresh.symbols()).as(name).containsExactlyElementsOf(read.symbols());
         assertThat(fresh.showsForeignValue()).as(name).isEqualTo(read.showsForeignValue());
         assertThat(fresh.place().symbols())
