@@ -60,7 +60,9 @@ record CheckedProperties(
     private static void addCounterexample(SitePages pages, Counterexample cex, SeededBug bug) {
         RecordedRun run = RecordedRun.of(cex, bug.design());
         String replayCommand = "pagetwin replay " + cex.id();
-        String html = CexPage.ofFailure(cex, run, bug.design(), replayCommand).html();
+        Counterexample replayed = cex.withThrowSiteOf(run.divergence());
+        String html =
+                CexPage.ofFailure(replayed, run, bug.design(), replayCommand).html();
         pages.addHtml("counterexamples/" + cex.id() + ".html", html);
     }
 }

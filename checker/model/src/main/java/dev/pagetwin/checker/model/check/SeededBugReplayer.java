@@ -62,8 +62,9 @@ final class SeededBugReplayer {
         }
         reproducedBugIds.add(bug);
         String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
-        return ModelVerdicts.judge(
-                new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
+        Run replayed = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        String sentence = FailureSentence.of(cex.withThrowSiteOf(replayed.divergence()));
+        return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ true, sentence + outdated));
     }
 
     /** The results of the files whose seeded bugs did not show as recorded. */
