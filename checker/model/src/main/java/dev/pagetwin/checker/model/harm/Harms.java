@@ -33,6 +33,11 @@ final class Harms {
         return describeHarm(step, " takes away a page that is still referenced");
     }
 
+    /** A step has accessed a page, although the PTE does not permit that. Copy-on-write relies on the PTE. */
+    static Harm ignoredPte(String step) {
+        return describeHarm(step, " ignores the protection of a page");
+    }
+
     /** A harm with the property {@link #AGREEMENT}. The words and ids of {@code phrase} are joined to a sentence. */
     static Harm.Event describeHarm(Object... phrase) {
         return Harm.Event.of(AGREEMENT, phrase);

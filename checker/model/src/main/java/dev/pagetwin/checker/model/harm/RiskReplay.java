@@ -12,6 +12,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
@@ -21,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Replays a failed run, and finds a <em>risk</em>: a {@link Harm} that has not happened yet but could follow from the
  * last step. An example is the loss of a page that is wrongly marked clean. This class itself detects only an endless
- * retry. For all other risks it passes the states around the last step to {@link RiskFinder}.
+ * retry and an access that ignores its PTE. For all other risks it passes the states around the last step to {@link
+ * RiskFinder}.
  *
  * <p>The replay takes each step on two <em>sides</em>, the specification and the implementation. A {@link Twin} holds
  * both sides. Its {@code machine()} and {@code result()} are the specification's state and latest result.
@@ -29,6 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class RiskReplay {
     /** The result that asks for a retry. */
     private static final Result AGAIN = new Result.Failed(Errno.EAGAIN);
+
+    /** The result of an access that its PTE does not permit. */
+    private static final Result FORBIDDEN_BY_PTE = new Result.Rejected(Rejection.NOT_ACCESSIBLE);
 
     private RiskReplay() {}
 
@@ -56,21 +61,24 @@ public final class RiskReplay {
         }
         Result specResult = twin.result();
         Result implResult = divergence.implResultOrElse(specResult);
+        String lastStep = Ops.kindOf(ops.get(ops.size() - 1)).name();
         Implementation impl = twin.implementation();
         try {
             // readState() takes from its argument the details that only the specification records.
             Machine implState = impl.readState(twin.machine());
             boolean retriesWrongly = implResult.equals(AGAIN) && !specResult.equals(AGAIN);
             if (retriesWrongly && isBackInEarlierState(impl, statesBeforeSteps)) {
-                return Harms.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
+                return Harms.livelock(lastStep);
             }
             // Two failures count as the same result, even with different errnos.
             boolean bothFailed = implResult instanceof Result.Failed && specResult instanceof Result.Failed;
             boolean sameResult = implResult.equals(specResult) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             // The accounting is the implementation's reference counts and leaked tags.
-            return RiskFinder.findRisk(
+            Harm risk = RiskFinder.findRisk(
                     beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), userStores, sameResult);
+            boolean ignoresPte = specResult.equals(FORBIDDEN_BY_PTE) && implResult.equals(Result.OK);
+            return risk == null && ignoresPte ? Harms.ignoredPte(lastStep) : risk;
         } catch (Throwable e) {
             // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
