@@ -85,7 +85,7 @@ update_with_javac() {
   ! grep -q '/spec/op/Op\.java$' "$work/sources" || return
   [[ -z $spark ]] || classpath+=:$(<"$spark_classpath")
   echo "pagetwin: compiling the edited sources" >&2
-  (cd "$root" && jdk javac --release 17 -encoding UTF-8 -g -parameters -proc:none -nowarn -cp "$classpath" \
+  (cd "$root" && jdk javac --release 25 -encoding UTF-8 -g -parameters -proc:none -nowarn -cp "$classpath" \
     -d "$work/new" "@$work/sources") >&2 || compile_error
 
   (cd "$work/old" && jdk jar -xf "$jar" "${packages[@]##*/src/main/java/}") || return

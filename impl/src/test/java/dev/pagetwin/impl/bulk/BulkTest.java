@@ -269,7 +269,7 @@ class BulkTest {
         assertThatResult(k.mmap.mmap(0, 0, PAGES, Prot.RW, true)).isEqualTo(ResultCode.OK);
         assertThatResult(bulk.populate(0, 0, PAGES, 0, 7)).isEqualTo(ResultCode.OK);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         long min = Long.MAX_VALUE;
         for (int i = 0; i < 40; i++) {
             long before = threads.getThreadAllocatedBytes(thread);

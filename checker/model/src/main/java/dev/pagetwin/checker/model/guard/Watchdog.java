@@ -123,9 +123,8 @@ public final class Watchdog {
         currentSteps.forEach(this::sampleThread);
     }
 
-    @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId()
     private void sampleThread(Thread thread, WatchedStep step) {
-        long cpuNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
+        long cpuNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId());
         List<StackTraceElement> stack = stackOutermostFirst(thread);
         StableStack stable = stableStacks.get(thread);
         if (stable == null || stable.step() != step) {
