@@ -35,36 +35,35 @@
     <archunit.version>1.5.1</archunit.version>
     <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
-    <axe.version>4.11.0</axe.version>
+    <axe.version>4.14.1</axe.version>
+    <checker-qual.version>4.5.0</checker-qual.version>
+    <!-- The jar of 4.5.0 does not resolve. -->
     <checkerframework.version>4.4.0</checkerframework.version>
-    <!-- Newer ones need Java 21. -->
-    <checkstyle.version>12.3.1</checkstyle.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
     <eclipse-collections.version>13.0.0</eclipse-collections.version>
-    <!-- The compiler has no newer one, and all three must be of one version. -->
-    <endive.version>1.0.0</endive.version>
+    <endive.version>1.3.1</endive.version>
     <gson.version>2.15.0</gson.version>
     <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jmustache.version>1.16</jmustache.version>
+    <jmustache.version>1.17</jmustache.version>
+    <!-- Its terms of use changed in 1.10. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jsoup.version>1.24.1</jsoup.version>
-    <junit.version>5.14.5</junit.version>
-    <kryo.version>5.6.2</kryo.version>
-    <mermaid.version>11.14.0</mermaid.version>
-    <mime4j.version>0.8.15</mime4j.version>
+    <junit.version>6.1.3</junit.version>
+    <kryo.version>5.7.1</kryo.version>
+    <mermaid.version>11.15.0</mermaid.version>
+    <mime4j.version>0.8.16</mime4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
-    <pitest.version>1.30.0</pitest.version>
+    <pitest.version>1.31.0</pitest.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <!-- RELEASE would resolve to a preview. -->
     <spark.scala.version>2.13</spark.scala.version>
     <spark.version>4.3.0</spark.version>
 
-    <!-- Newer asciidoctor, exec and license plugins need a newer Maven than that of Debian 12. -->
-    <antrun-plugin.version>3.1.0</antrun-plugin.version>
-    <asciidoctor-plugin.version>3.1.1</asciidoctor-plugin.version>
+    <antrun-plugin.version>3.2.0</antrun-plugin.version>
+    <asciidoctor-plugin.version>3.3.0</asciidoctor-plugin.version>
     <assembly-plugin.version>3.8.0</assembly-plugin.version>
     <checkstyle-plugin.version>3.6.0</checkstyle-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
@@ -72,21 +71,22 @@
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
+    <!-- 3.8.0 does not start on Maven 3.8, and so could not say which Maven we need. -->
     <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
-    <exec-plugin.version>3.6.4</exec-plugin.version>
+    <exec-plugin.version>3.8.1</exec-plugin.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
-    <license-plugin.version>2.7.1</license-plugin.version>
+    <license-plugin.version>2.11.1</license-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <site-plugin.version>3.22.0</site-plugin.version>
-    <source-plugin.version>3.4.0</source-plugin.version>
-    <spotless-plugin.version>3.11.0</spotless-plugin.version>
-    <surefire-plugin.version>3.6.1</surefire-plugin.version>
+    <source-plugin.version>3.5.0</source-plugin.version>
+    <spotless-plugin.version>3.12.0</spotless-plugin.version>
+    <surefire-plugin.version>3.7.0</surefire-plugin.version>
 
     <doclint>-Xdoclint:all/protected,-missing</doclint>
-    <lint>-Xlint:all,-processing,-options</lint>
+    <lint>-Xlint:all,-processing</lint>
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
     <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
@@ -201,7 +201,7 @@
       <dependency>
         <groupId>org.checkerframework</groupId>
         <artifactId>checker-qual</artifactId>
-        <version>${checkerframework.version}</version>
+        <version>${checker-qual.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.collections</groupId>
@@ -424,10 +424,9 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- Java 24 and later would warn of JLine's native code and Kryo's use of Unsafe. Nearly all objects die
-                 young. -->
-            <argLine>-Duser.language=en -Dfile.encoding=UTF-8 ${test.jit}
-              --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow
+            <!-- Java would warn of JLine's native code and Kryo's use of Unsafe. Nearly all objects die young. -->
+            <argLine>-Duser.language=en ${test.jit}
+              --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
               -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m ${test.huge-pages}</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -525,9 +524,11 @@
               <rules>
                 <requireMavenVersion>
                   <version>[3.10,)</version>
+                  <message>pagetwin needs Maven 3.10 or later, and this is ${maven.version}</message>
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
+                  <message>pagetwin needs Java 25 or later, and this is ${java.version}; set JAVA_HOME</message>
                 </requireJavaVersion>
                 <dependencyConvergence/>
                 <!-- Plugins of the default life cycle included. -->

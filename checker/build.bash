@@ -85,7 +85,7 @@ update_with_javac() {
   ! grep -q '/spec/op/Op\.java$' "$work/sources" || return
   [[ -z $spark ]] || classpath+=:$(<"$spark_classpath")
   echo "pagetwin: compiling the edited sources" >&2
-  (cd "$root" && jdk javac --release 25 -encoding UTF-8 -g -parameters -proc:none -nowarn -cp "$classpath" \
+  (cd "$root" && jdk javac --release 25 -g -parameters -proc:none -nowarn -cp "$classpath" \
     -d "$work/new" "@$work/sources") >&2 || compile_error
 
   (cd "$work/old" && jdk jar -xf "$jar" "${packages[@]##*/src/main/java/}") || return
@@ -132,10 +132,8 @@ delete_changed_classes() {
 }
 
 maven() {
-  # Without it some Mavens end with escape characters.
-  export MAVEN_OPTS="${MAVEN_OPTS:-} -Djansi.noreset=true"
   # Java takes the home directory from the passwd file, where a container's user may have none.
-  [[ ${HOME:-} == /* && $HOME != *[[:space:]]* ]] && MAVEN_OPTS="-Duser.home=$HOME $MAVEN_OPTS"
+  [[ ${HOME:-} == /* && $HOME != *[[:space:]]* ]] && export MAVEN_OPTS="-Duser.home=$HOME ${MAVEN_OPTS:-}"
   cd "$root" && mvn -B "-P$profiles" -pl "$1" -am package
 }
 
@@ -156,8 +154,11 @@ watch() {
 
 build_with_maven() {
   local last_module=${modules[${#modules[@]} - 1]} log=$work/log
+  command -v mvn >/dev/null || die "cannot build: no mvn on PATH; install Maven 3.10 or later"
+  if [[ $(mvn --version 2>&1) =~ Apache\ Maven\ (3\.[0-9]\.[0-9]+) ]]; then
+    die "cannot build: Maven ${BASH_REMATCH[1]} is too old; set PATH to Maven 3.10 or later"
+  fi
   echo "pagetwin: building with Maven, which takes up to a minute or so" >&2
-  command -v mvn >/dev/null || die "cannot build: no mvn on PATH"
   delete_changed_classes
   : >"$log"
   # A process group of its own, so that all of it can be ended.
@@ -196,8 +197,9 @@ if ! is_current; then
     source_inodes >"$work/inodes"
     trap 'rm -rf "$work"' EXIT
     trap interrupted INT TERM HUP
+    update_with_javac || build_with_maven
     # shellcheck disable=SC2034 # the launcher reads it
-    if update_with_javac; then just_edited=yes; else build_with_maven; fi
+    just_built=yes
     rm -rf "$work"
     trap - EXIT INT TERM HUP
   fi

@@ -11,7 +11,6 @@ on:
 permissions:
   contents: read
 
-# Each job has a Maven cache of its own. A shared one would keep only the downloads of the job that ends first.
 jobs:
   # The reference implementation beside the specification: random search, jqwik properties and counterexamples.
   implementation:
@@ -22,16 +21,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: ./.github/actions/java
       - run: .ci/run implementation
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: counterexamples
@@ -46,20 +38,9 @@ jobs:
       image: debian:12
       options: --privileged
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 25]
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: ./.github/actions/java
       - run: .ci/run tests
 
   # The Checker Framework, format, style, javadoc and dependencies; and Spark, which only a profile builds.
@@ -70,14 +51,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: ./.github/actions/java
       - run: .ci/run static
 
   # The first program without checker/linux. Then a planted and a harmless patch under QEMU, each compared with its
@@ -90,17 +64,10 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: ./.github/actions/java
       # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the
       # indexes of searches.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cache/pagetwin/kernel/qemu
@@ -122,14 +89,7 @@ jobs:
         os: [macos-15, windows-2025]
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: ./.github/actions/java
       - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik,checker/linux/jqwik -am verify
         shell: bash
 
@@ -142,19 +102,12 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-      - uses: actions/cache@v4
-        with:
-          path: ~/.m2/repository
-          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
-      - uses: gradle/actions/setup-gradle@v4
+      - uses: ./.github/actions/java
+      - uses: gradle/actions/setup-gradle@v5
         with:
           gradle-version: 9.3.1
       - run: .ci/nightly
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: nightly-counterexamples

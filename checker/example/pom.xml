@@ -39,6 +39,28 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <!-- 3.8.0 does not start on Maven 3.8, and so could not say which Maven we need. -->
+        <version>3.7.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
       </plugin>
@@ -48,17 +70,17 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- With the -XX options, which are those of pagetwin's launcher, the JIT compiler skips work that a search
                does not repay. -->
-          <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
+          <!-- Java would warn that Kryo, which copies a design's state, uses Unsafe. -->
           <argLine>
             -XX:+UseParallelGC -Xmn200m
             -XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
             -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-RangeCheckElimination -XX:-LoopUnswitching -XX:-PartialPeelLoop
             -XX:-OmitStackTraceInFastThrow
-            -Dsun.misc.unsafe.memory.access=allow
+            --sun-misc-unsafe-memory-access=allow
           </argLine>
           <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still
                passes. -->

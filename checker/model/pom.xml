@@ -16,7 +16,7 @@
   <properties>
     <module.name>dev.pagetwin.checker.model</module.name>
     <!-- The factories of Eclipse Collections have annotations whose classes are not on the class path. -->
-    <lint>-Xlint:all,-processing,-options,-classfile</lint>
+    <lint>-Xlint:all,-processing,-classfile</lint>
   </properties>
 
   <dependencies>

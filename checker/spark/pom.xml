@@ -25,7 +25,7 @@
     <!-- Types in the Spark API come from its transitive dependencies. -->
     <mdep.analyze.skip>true</mdep.analyze.skip>
     <!-- Spark dependencies use annotations whose classes are not on the class path. -->
-    <lint>-Xlint:all,-processing,-options,-classfile</lint>
+    <lint>-Xlint:all,-processing,-classfile</lint>
   </properties>
 
   <dependencies>

@@ -41,6 +41,28 @@
     <sourceDirectory>../../example/src/main/java</sourceDirectory>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <!-- 3.8.0 does not start on Maven 3.8, and so could not say which Maven we need. -->
+        <version>3.7.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
       </plugin>
@@ -50,11 +72,11 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- A test ends before the optimising compiler has paid for itself. -->
-          <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
-          <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
+          <!-- Java would warn that Kryo, which copies a design's state, uses Unsafe. -->
+          <argLine>-XX:TieredStopAtLevel=1 --sun-misc-unsafe-memory-access=allow</argLine>
           <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still
                passes. -->
           <includes>

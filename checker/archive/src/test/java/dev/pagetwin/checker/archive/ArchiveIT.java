@@ -167,9 +167,9 @@ class ArchiveIT {
     @Test
     void refusesAnOldJava() {
         assertThat(sh(ExitCode.INTERNAL, """
-                install -D /bin/false old/bin/java; echo 'JAVA_VERSION="11.0.2"' >old/release
+                install -D /bin/false old/bin/java; echo 'JAVA_VERSION="24.0.2"' >old/release
                 JAVA_HOME=old pagetwin --version 2>&1
-                """)).contains("Java 17 or later");
+                """)).contains("Java 25 or later");
     }
 
     @Test

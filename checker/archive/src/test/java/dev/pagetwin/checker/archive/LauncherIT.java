@@ -233,9 +233,30 @@ class LauncherIT {
                 .containsOnly(search);
     }
 
+    @Test
+    void usesTheAotCacheOnlyWithTheJarThatItWasTrainedOn() {
+        String run = "PAGETWIN_JAVA_OPTS=-Dflags bash checker/pagetwin replay";
+        String trained = "rm -f target/launcher/*.started; for i in $(seq 300); do " + run
+                + " | grep AOTCache && exit; sleep 1; done";
+        assertThat(sh(trained).out()).contains("-XX:AOTCache=");
+        assertThat(sh("touch $SLOTS; " + run).out()).contains("slots").doesNotContain("AOTCache");
+    }
+
+    @Test
+    void refusesAnOldMaven() {
+        Subprocess.Result refused = launch("""
+                mkdir -p old; echo 'echo Apache Maven 3.9.11' >old/mvn; chmod +x old/mvn; PATH=$PWD/old:$PATH
+                touch pom.xml
+                """);
+        assertThat(refused.code()).isEqualTo(ExitCode.INTERNAL);
+        assertThat(refused.err()).contains("Maven 3.10 or later").hasLineCount(1);
+        assertThat(launch("").code()).isZero();
+    }
+
     private static String flagsOf(String command) {
         String printed = sh("PAGETWIN_JAVA_OPTS=-Dflags bash checker/pagetwin " + command)
                 .out();
-        return printed.substring(printed.indexOf('['));
+        // The cache may become ready between two runs.
+        return printed.substring(printed.indexOf('[')).replaceFirst("-XX:AOTCache=[^,]*, ", "");
     }
 }
