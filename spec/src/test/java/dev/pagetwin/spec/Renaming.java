@@ -154,19 +154,12 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
     }
 
     private Pte pte(Pte pte) {
-        if (pte instanceof Pte.Present p) {
-            return p.withPage(page(p.page()));
-        }
-        if (pte instanceof Pte.Swap s) {
-            return new Pte.Swap(slot(s.slot()), s.exclusive());
-        }
-        if (pte instanceof Pte.Migration e) {
-            return new Pte.Migration(page(e.page()), e.kind(), e.dirty());
-        }
-        if (pte instanceof Pte.Zero) {
-            return pte;
-        }
-        throw new IllegalStateException("a new kind of entry: " + pte);
+        return switch (pte) {
+            case Pte.Present p -> p.withPage(page(p.page()));
+            case Pte.Swap s -> new Pte.Swap(slot(s.slot()), s.exclusive());
+            case Pte.Migration e -> new Pte.Migration(page(e.page()), e.kind(), e.dirty());
+            case Pte.Zero _ -> pte;
+        };
     }
 
     private Folio folio(Folio f) {
@@ -180,32 +173,20 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
     }
 
     private Call call(Call call) {
-        if (call instanceof Call.Forking c) {
-            return new Call.Forking(mm(c.child()), c.next());
-        }
-        if (call instanceof Call.Copying c) {
-            return new Call.Copying(c.va(), page(c.from()), page(c.to()), c.unshare());
-        }
-        if (call instanceof Call.Poking c) {
-            return new Call.Poking(page(c.page()));
-        }
-        if (call instanceof Call.SwappingIn c) {
-            Pfn page = c.page();
-            return new Call.SwappingIn(c.va(), slot(c.slot()), page == null ? null : page(page), c.bypass());
-        }
-        if (call instanceof Call.Installing c) {
-            return new Call.Installing(c.va(), slot(c.slot()), page(c.page()));
-        }
-        if (call instanceof Call.Collapsing c) {
-            return new Call.Collapsing(c.va(), c.order(), page(c.to()), c.copied());
-        }
-        if (call instanceof Call.Reserving c) {
-            return new Call.Reserving(c.va(), page(c.page()), page(c.next()), c.tries(), c.allocating());
-        }
-        if (call instanceof Call.Zapping || call instanceof Call.Protecting || call instanceof Call.Moving) {
-            return call;
-        }
-        throw new IllegalStateException("a new kind of call: " + call);
+        return switch (call) {
+            case Call.Forking c -> new Call.Forking(mm(c.child()), c.next());
+            case Call.Copying c -> new Call.Copying(c.va(), page(c.from()), page(c.to()), c.unshare());
+            case Call.Poking c -> new Call.Poking(page(c.page()));
+            case Call.SwappingIn c -> {
+                Pfn page = c.page();
+                yield new Call.SwappingIn(c.va(), slot(c.slot()), page == null ? null : page(page), c.bypass());
+            }
+            case Call.Installing c -> new Call.Installing(c.va(), slot(c.slot()), page(c.page()));
+            case Call.Collapsing c -> new Call.Collapsing(c.va(), c.order(), page(c.to()), c.copied());
+            case Call.Reserving c ->
+                new Call.Reserving(c.va(), page(c.page()), page(c.next()), c.tries(), c.allocating());
+            case Call.Zapping _, Call.Protecting _, Call.Moving _ -> call;
+        };
     }
 
     public Op op(Op op) {
@@ -218,16 +199,13 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
     }
 
     private @Nullable Object value(String name, @Nullable Object value) {
-        if (value instanceof MmId id) {
-            return mm(id);
-        }
-        if (value instanceof Pfn id) {
-            return page(id);
-        }
-        if (value instanceof SlotId id) {
-            return slot(id);
-        }
-        return name.equals("tag") && value instanceof Integer tag ? tags.get(tag) : value;
+        return switch (value) {
+            case MmId id -> mm(id);
+            case Pfn id -> page(id);
+            case SlotId id -> slot(id);
+            case Integer tag when name.equals("tag") -> tags.get(tag);
+            case null, default -> value;
+        };
     }
 
     /** The answer of an operation; only a tag that was read has a name in it. */

@@ -23,7 +23,7 @@ public final class Walk {
     private Machine machine;
 
     public Walk(Preset preset, long seed) {
-        this(preset, seed, kind -> false);
+        this(preset, seed, _ -> false);
     }
 
     /** A run that leaves out some operations of the preset. */
@@ -39,7 +39,7 @@ public final class Walk {
 
     /** Every operation of the preset, by kind. */
     public static List<List<Op>> alphabet(Preset preset) {
-        return ALPHABETS.computeIfAbsent(preset.name(), name -> preset.alphabet());
+        return ALPHABETS.computeIfAbsent(preset.name(), _ -> preset.alphabet());
     }
 
     private static int weight(OpKind kind) {

@@ -29,7 +29,7 @@ class OwnDesignTest {
                 env().readTags(
                                 pfn,
                                 saved.computeIfAbsent(
-                                        slot, s -> new byte[env().geometry().tagBytes()]));
+                                        slot, _ -> new byte[env().geometry().tagBytes()]));
                 return true;
             }
             return !env().tagged(pfn);

@@ -168,7 +168,7 @@ class BulkTest {
             int pfn = same.nextInt(g.frames());
             steps.populate(mm, at, 1, pfn, same.nextInt(16));
             if (same.nextInt(3) == 0) {
-                steps.setTags(mm, at, 1, (page, granule) -> same.nextInt(16));
+                steps.setTags(mm, at, 1, (_, _) -> same.nextInt(16));
             }
         }
         if (same.nextInt(3) == 0) {

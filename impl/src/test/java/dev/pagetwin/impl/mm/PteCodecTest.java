@@ -69,7 +69,7 @@ class PteCodecTest {
 
     @Test
     void theHardwareWalksAllButProtNonePtes() {
-        everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(pte & 1).isEqualTo(prot == Prot.NONE ? 0 : 1));
+        everyPresent((pte, _, prot, _, _) -> assertThat(pte & 1).isEqualTo(prot == Prot.NONE ? 0 : 1));
     }
 
     @Test
@@ -85,7 +85,7 @@ class PteCodecTest {
 
     @Test
     void makingDirtyChangesNothingElse() {
-        everyPresent((pte, pfn, prot, tagged, dirty) ->
+        everyPresent((pte, pfn, prot, tagged, _) ->
                 assertThat(PteCodec.mkDirty(pte)).isEqualTo(PteCodec.present(pfn, prot, tagged, /* dirty= */ true)));
     }
 
@@ -97,7 +97,7 @@ class PteCodecTest {
 
     @Test
     void unrelatedUpdatesPreserveTheAccessFlag() {
-        everyPresent((pte, pfn, prot, tagged, dirty) -> {
+        everyPresent((pte, _, _, _, _) -> {
             long old = PteCodec.mkOld(pte);
             assertThat(PteCodec.isYoung(pte)).as("the PTE is young").isTrue();
             assertThat(PteCodec.isYoung(old)).as("the PTE is young").isFalse();
@@ -160,7 +160,7 @@ class PteCodecTest {
                 assertThat(PteCodec.malformed(pte | 1L << 55)).as("dirty").isNotEmpty();
             }
         }
-        everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(PteCodec.isZero(pte))
+        everyPresent((pte, _, _, _, _) -> assertThat(PteCodec.isZero(pte))
                 .as("the PTE maps the zero page")
                 .isFalse());
     }
@@ -173,7 +173,7 @@ class PteCodecTest {
         assertThat(PteCodec.isMigration(PteCodec.swap(0, 3, /* exclusive= */ true)))
                 .as("the PTE is a migration entry")
                 .isFalse();
-        everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(PteCodec.isMigration(pte))
+        everyPresent((pte, _, _, _, _) -> assertThat(PteCodec.isMigration(pte))
                 .as("the PTE is a migration entry")
                 .isFalse());
     }
@@ -186,7 +186,7 @@ class PteCodecTest {
 
     @Test
     void aWaitingPteIsProtNoneAndOtherwiseUnchanged() {
-        everyPresent((pte, pfn, prot, tagged, dirty) -> {
+        everyPresent((pte, pfn, _, tagged, dirty) -> {
             for (boolean young : BOTH) {
                 long waits = PteCodec.waiting(young ? PteCodec.mkYoung(pte) : PteCodec.mkOld(pte));
                 assertThat(PteCodec.isWaiting(waits))

@@ -185,7 +185,7 @@ class OverriddenPathTest {
         try {
             k.checkRep();
             return false;
-        } catch (RepError e) {
+        } catch (RepError _) {
             return true;
         }
     }

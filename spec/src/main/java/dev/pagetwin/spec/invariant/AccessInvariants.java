@@ -50,12 +50,13 @@ final class AccessInvariants {
 
     /** Checks the value that a step has read: data ({@code Load}), or one tag ({@code Ldg}, {@code Ptrace.Peek}). */
     private static void checkLoad(TakenStep step, Checks checks) {
-        if (step.op() instanceof Load load) {
-            expectValue(step, load.mm(), load.va(), Content::data, checks);
-        } else if (step.op() instanceof Ldg load) {
-            expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
-        } else if (step.op() instanceof Ptrace.Peek load) {
-            expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
+        switch (step.op()) {
+            case Load load -> expectValue(step, load.mm(), load.va(), Content::data, checks);
+            case Ldg load ->
+                expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
+            case Ptrace.Peek load ->
+                expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
+            default -> {}
         }
     }
 

@@ -33,7 +33,7 @@ final class ContentInvariants {
                     .harm("{0} reads wrong data at {1}")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> checkPresentData(m, checks)),
+                    .checkedBy((m, _, checks) -> checkPresentData(m, checks)),
 
             // The main invariant for tags: a tag load returns the last tag store.
             Invariant.named("ProgramReadsItsTags")
@@ -41,14 +41,14 @@ final class ContentInvariants {
                     .harm("{0} reads wrong tags at {1}")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> checkAccessibleTags(m, checks)),
+                    .checkedBy((m, _, checks) -> checkAccessibleTags(m, checks)),
 
             // Without PG_mte_tagged, the next copy or swap-out drops the page's tags.
             Invariant.named("ExposedTagsAreValid")
                     .says("A page mapped by an accessible tagged PTE has PG_mte_tagged.")
                     .risk("{0} can access tags at {1}, but the page lacks PG_mte_tagged")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> checkTaggedFlag(m, checks)),
+                    .checkedBy((m, _, checks) -> checkTaggedFlag(m, checks)),
 
             // A process must never see a previous owner's tags. This PTE hides the tags for now, but mprotect could
             // expose them, and it would not clear the tags of a page that has PG_mte_tagged.
@@ -56,7 +56,7 @@ final class ContentInvariants {
                     .says("A tagged page mapped without tag access holds its owner's tags, which mprotect may expose.")
                     .harm("the page of {0} at {1} has stale tags")
                     .onKernels(KernelCheck.READS)
-                    .checkedBy((m, accounting, checks) -> checkHiddenTags(m, checks)),
+                    .checkedBy((m, _, checks) -> checkHiddenTags(m, checks)),
 
             // Swap, migration and shmem preserve data.
             Invariant.named("NoLostData")
@@ -64,7 +64,7 @@ final class ContentInvariants {
                     .harm("the page of {0} at {1} has wrong data")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> checkNonPresentData(m, checks)),
+                    .checkedBy((m, _, checks) -> checkNonPresentData(m, checks)),
 
             // Swap, migration, shmem and PROT_NONE preserve tags, whichever way the kernel saves them.
             Invariant.named("NoLostTags")
@@ -72,7 +72,7 @@ final class ContentInvariants {
                     .harm("the page of {0} at {1} has wrong tags")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         checkNonPresentTags(m, checks);
                         checkUntaggedPages(m, checks);
                     }),
@@ -91,7 +91,7 @@ final class ContentInvariants {
                     .says("An empty private PTE (unless being installed) or a shmem hole has zero expected content.")
                     .harm("the page of {0} at {1} is gone")
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.mms().forEach((id, mm) -> checkEmptyPtes(m, id, mm, checks));
                         checkShmemHoles(m, checks);
                     }),
@@ -101,7 +101,7 @@ final class ContentInvariants {
                     .says("The zero page is mapped only where the expected data and tags are zero.")
                     .harm("{0} reads zeroes at {1} instead of its content")
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> checkZeroPage(m, checks)),
+                    .checkedBy((m, _, checks) -> checkZeroPage(m, checks)),
 
             // Reclaim may discard a page only if the program has allowed that, or if the page is zero anyway.
             Invariant.named("OnlyLazyFreeIsDiscardable")
@@ -109,7 +109,7 @@ final class ContentInvariants {
                     .harm("the content of {0} at {1} is lost under memory pressure")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.READS)
-                    .checkedBy((m, accounting, checks) -> checkLazyFreePages(m, checks)));
+                    .checkedBy((m, _, checks) -> checkLazyFreePages(m, checks)));
 
     private ContentInvariants() {}
 
@@ -128,7 +128,7 @@ final class ContentInvariants {
     }
 
     private static void checkTaggedFlag(Machine m, Checks checks) {
-        PteWalker.present(m, (mm, va, pte, expected) -> {
+        PteWalker.present(m, (mm, va, pte, _) -> {
             if (pte.exposesTags()) {
                 checks.expect(m.page(pte.page()).tagged(), mm, va);
             }
@@ -166,7 +166,7 @@ final class ContentInvariants {
     }
 
     private static void checkSavedTags(Machine m, Accounting accounting, Checks checks) {
-        m.tagStore().saved().forEach((slot, tags) -> checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
+        m.tagStore().saved().forEach((slot, _) -> checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
         // The code under test may also keep tags that belong to no slot. It reports those itself.
         List<String> leaked = accounting.leakedTags();
         checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
@@ -194,7 +194,7 @@ final class ContentInvariants {
     }
 
     private static void checkZeroPage(Machine m, Checks checks) {
-        PteWalker.zero(m, (mm, va, pte, expected) -> checks.expect(expected.isZero(), mm, va));
+        PteWalker.zero(m, (mm, va, _, expected) -> checks.expect(expected.isZero(), mm, va));
     }
 
     /** Reclaim discards a clean lazyfree page that has no reference besides its mappings. */

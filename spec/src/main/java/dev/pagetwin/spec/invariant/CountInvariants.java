@@ -16,8 +16,7 @@ final class CountInvariants {
                     .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> m.slots()
-                            .forEach((id, slot) ->
-                                    checks.expect(accounting.users().at(id) == m.users(id), id))),
+                            .forEach((id, _) -> checks.expect(accounting.users().at(id) == m.users(id), id))),
 
             // _mapcount must match the page tables.
             Invariant.named("MapcountMatchesMappings")
@@ -26,7 +25,7 @@ final class CountInvariants {
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> m.pages()
-                            .forEach((page, content) ->
+                            .forEach((page, _) ->
                                     checks.expect(accounting.mappings().at(page) == m.mappings(page), page))),
 
             // _refcount must match the references actually held.
@@ -36,7 +35,7 @@ final class CountInvariants {
                     .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> m.pages()
-                            .forEach((page, content) ->
+                            .forEach((page, _) ->
                                     checks.expect(accounting.references().at(page) == m.references(page), page))));
 
     private CountInvariants() {}

@@ -53,23 +53,28 @@ final class FailureInvariants {
     /** A step that frees, moves, splits or replaces a folio must fail exactly if someone may still use the folio. */
     private static void checkFolioInUse(TakenStep step, Checks checks) {
         Machine m = step.before();
-        Op op = step.op();
-        if (op instanceof Reclaim.Drop drop) {
-            checks.expect(step.failed() == (drop.busy() || isInUse(m, drop.page())), drop.page());
-        } else if (op instanceof Migrate.Move move) {
-            checks.expect(step.failed() == (move.busy() || isInUse(m, move.page())), move.page());
-        } else if (op instanceof Split split) {
-            checks.expect(step.failed() == (split.busy() || isInUse(m, split.page())), split.page());
-        } else if (op instanceof Ksm.Protect ksm) {
-            boolean mustFail = ksm.busy() || mapsPinnedOrHeldFolio(m, ksm.mm(), ksm.va(), /* len= */ 1);
-            checks.expect(step.failed() == mustFail, ksm.mm(), ksm.va());
-        } else if (op instanceof Collapse collapse && collapse.page() != null) { // null: its allocation fails
-            boolean hasConflict = mapsPinnedOrHeldFolio(m, collapse.mm(), collapse.va(), 1 << collapse.order());
-            checks.expect(step.failed() == (collapse.busy() || hasConflict), collapse.mm(), collapse.va());
-        } else if (op instanceof LazyFree.Discard discard) {
-            checkLazyFreeDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
-        } else if (op instanceof Batch.Discard discard) {
-            checkLazyFreeDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
+        switch (step.op()) {
+            case Reclaim.Drop drop ->
+                checks.expect(step.failed() == (drop.busy() || isInUse(m, drop.page())), drop.page());
+            case Migrate.Move move ->
+                checks.expect(step.failed() == (move.busy() || isInUse(m, move.page())), move.page());
+            case Split split ->
+                checks.expect(step.failed() == (split.busy() || isInUse(m, split.page())), split.page());
+            case Ksm.Protect ksm -> {
+                boolean mustFail = ksm.busy() || mapsPinnedOrHeldFolio(m, ksm.mm(), ksm.va(), /* len= */ 1);
+                checks.expect(step.failed() == mustFail, ksm.mm(), ksm.va());
+            }
+            // The page is null if its allocation fails.
+            case Collapse collapse
+            when collapse.page() != null -> {
+                boolean hasConflict = mapsPinnedOrHeldFolio(m, collapse.mm(), collapse.va(), 1 << collapse.order());
+                checks.expect(step.failed() == (collapse.busy() || hasConflict), collapse.mm(), collapse.va());
+            }
+            case LazyFree.Discard discard ->
+                checkLazyFreeDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
+            case Batch.Discard discard ->
+                checkLazyFreeDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
+            default -> {}
         }
     }
 
@@ -110,12 +115,11 @@ final class FailureInvariants {
 
     /** An unmap may fail with EBUSY only if its folio is pinned. */
     private static void checkUnmap(TakenStep step, Checks checks) {
-        if (step.op() instanceof Migrate.Unmap unmap) {
-            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
-        } else if (step.op() instanceof Pmd.Unmap unmap) {
-            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
-        } else if (step.op() instanceof Reclaim.Unmap unmap) {
-            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+        switch (step.op()) {
+            case Migrate.Unmap unmap -> expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+            case Pmd.Unmap unmap -> expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+            case Reclaim.Unmap unmap -> expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+            default -> {}
         }
     }
 
@@ -147,19 +151,22 @@ final class FailureInvariants {
      */
     private static void checkOutOfMemory(TakenStep step, Checks checks) {
         boolean gotEnomem = step.failedWith(Errno.ENOMEM);
-        if (step.op() instanceof Reclaim.Unmap unmap) {
-            // An unmap allocates in swap_duplicate (dup) and for the tags (tagalloc). nth() == 0 injects nothing.
-            boolean isInjected = unmap.dup().nth() > 0 || failsWithin(unmap.tagalloc(), 1);
-            checks.expect(gotEnomem == isInjected, unmap.mm(), unmap.va());
-        } else if (step.op() instanceof Reclaim.Writeback write) {
-            Machine before = step.before();
-            int taggedPages = (int) before.pagesOf(write.page()).stream()
-                    .filter(page -> before.page(page).tagged())
-                    .count();
-            // Linux allocates once for each tagged page. Other code may allocate even for a folio without tags.
-            checks.expect(gotEnomem == failsWithin(write.tagalloc(), Math.max(1, taggedPages)), write.page());
-        } else if (step.op() instanceof Pageout.Writepage write) {
-            checks.expect(gotEnomem == failsWithin(write.tagalloc(), 1), write.page());
+        switch (step.op()) {
+            case Reclaim.Unmap unmap -> {
+                // An unmap allocates in swap_duplicate (dup) and for the tags (tagalloc). nth() == 0 injects nothing.
+                boolean isInjected = unmap.dup().nth() > 0 || failsWithin(unmap.tagalloc(), 1);
+                checks.expect(gotEnomem == isInjected, unmap.mm(), unmap.va());
+            }
+            case Reclaim.Writeback write -> {
+                Machine before = step.before();
+                int taggedPages = (int) before.pagesOf(write.page()).stream()
+                        .filter(page -> before.page(page).tagged())
+                        .count();
+                // Linux allocates once for each tagged page. Other code may allocate even for a folio without tags.
+                checks.expect(gotEnomem == failsWithin(write.tagalloc(), Math.max(1, taggedPages)), write.page());
+            }
+            case Pageout.Writepage write -> checks.expect(gotEnomem == failsWithin(write.tagalloc(), 1), write.page());
+            default -> {}
         }
     }
 

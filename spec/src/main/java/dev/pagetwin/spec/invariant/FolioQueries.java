@@ -27,8 +27,8 @@ final class FolioQueries {
                 dirty.set(head.index(), head.index() + folio.pages());
             }
         });
-        m.mms().forEach((id, mm) -> {
-            mm.ptes().forEach((va, pte) -> {
+        m.mms().forEach((_, mm) -> {
+            mm.ptes().forEach((_, pte) -> {
                 if (pte instanceof Pte.Present entry && entry.dirty()) {
                     addFolio(m, entry.page(), dirty);
                 }

@@ -106,17 +106,18 @@ final class LockInvariants {
     /** A swapoff owns its swap device from start to end, and only one swapoff runs at a time. */
     private static void checkSwapDevices(TakenStep step, Checks checks) {
         IdMap<SwapDeviceId, SwapDeviceState> devices = step.before().devices();
-        if (step.op() instanceof Swapoff start) {
-            checks.expect(
-                    devices.at(start.device()) == SwapDeviceState.ON
-                            && !step.before().swapoffRunning(),
-                    start.device());
-        } else if (step.op() instanceof Swapon swapon) {
-            checks.expect(devices.at(swapon.device()) == SwapDeviceState.OFF, swapon.device());
-        } else if (step.op() instanceof Swapoff.Finish finish) {
-            checks.expect(devices.at(finish.device()) == SwapDeviceState.IN_SWAPOFF, finish.device());
-        } else if (step.op() instanceof Swapoff.Interrupt interrupt) {
-            checks.expect(devices.at(interrupt.device()) == SwapDeviceState.IN_SWAPOFF, interrupt.device());
+        switch (step.op()) {
+            case Swapoff start ->
+                checks.expect(
+                        devices.at(start.device()) == SwapDeviceState.ON
+                                && !step.before().swapoffRunning(),
+                        start.device());
+            case Swapon swapon -> checks.expect(devices.at(swapon.device()) == SwapDeviceState.OFF, swapon.device());
+            case Swapoff.Finish finish ->
+                checks.expect(devices.at(finish.device()) == SwapDeviceState.IN_SWAPOFF, finish.device());
+            case Swapoff.Interrupt interrupt ->
+                checks.expect(devices.at(interrupt.device()) == SwapDeviceState.IN_SWAPOFF, interrupt.device());
+            default -> {}
         }
     }
 }

@@ -25,27 +25,27 @@ final class MappingInvariants {
             Invariant.named("PmdMapsOneFolio")
                     .says("A PMD mapping covers one whole folio, in order, with uniform attributes, in one VMA.")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> checkPmdMappings(m, checks)),
+                    .checkedBy((m, _, checks) -> checkPmdMappings(m, checks)),
 
             // All processes that map a shmem offset must see the same page.
             Invariant.named("SharedPteMapsFilePage")
                     .says("A PTE in a shared VMA maps the page cache page at its offset.")
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> checkSharedPtes(m, checks)),
+                    .checkedBy((m, _, checks) -> checkSharedPtes(m, checks)),
 
             // shmem swap-in frees the slot at once, so the slot must have no other user.
             Invariant.named("ShmemSlotHasOneUser")
                     .says("A shmem swap slot has exactly one user.")
                     .with(Attribute.COUNTS_HOLDERS) // marks a check that is slow because it counts users
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> checkShmemSlots(m, checks)),
+                    .checkedBy((m, _, checks) -> checkShmemSlots(m, checks)),
 
             // Shared memory cannot be wiped for only one of its users.
             Invariant.named("WipeOnForkVmaIsPrivate")
                     .says("A VM_WIPEONFORK VMA is private.")
                     .risk("memory that {0} shares at {1} may be wiped for all its users")
                     .onKernels(KernelCheck.none("VMAs are not read"))
-                    .checkedBy((m, accounting, checks) -> checkWipeOnForkVmas(m, checks)));
+                    .checkedBy((m, _, checks) -> checkWipeOnForkVmas(m, checks)));
 
     private MappingInvariants() {}
 

@@ -42,55 +42,46 @@ record MemoryAccess(
 
     /** Returns the load that the operation makes, or null if it makes none. */
     private static @Nullable MemoryAccess load(Op op) {
-        if (op instanceof Load load) {
-            return dataLoad(load.mm(), load.va());
-        }
-        // A Touch is a load that also sets the PTE's access flag.
-        if (op instanceof Age.Touch load) {
-            return dataLoad(load.mm(), load.va());
-        }
-        if (op instanceof Smmu.Touch load) {
-            return dataLoad(load.mm(), load.va());
-        }
-        // LDG is the instruction that loads a tag.
-        return op instanceof Ldg load
-                ? new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, /* store= */ null)
-                : null;
+        return switch (op) {
+            case Load load -> dataLoad(load.mm(), load.va());
+            // A Touch is a load that also sets the PTE's access flag.
+            case Age.Touch load -> dataLoad(load.mm(), load.va());
+            case Smmu.Touch load -> dataLoad(load.mm(), load.va());
+            // LDG is the instruction that loads a tag.
+            case Ldg load -> new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, /* store= */ null);
+            default -> null;
+        };
     }
 
     /** Returns the store that the operation makes, or null. A page has {@code granules} granules, each with one tag. */
     private static @Nullable MemoryAccess store(Op op, int granules) {
-        if (op instanceof Store store) {
-            return dataStore(store.mm(), store.va(), store.data());
-        }
-        if (op instanceof Smmu.Store store) {
-            return dataStore(store.mm(), store.va(), store.data());
-        }
-        if (op instanceof GupWrite store) {
-            return dataStore(store.mm(), store.va(), store.data());
-        }
-        // STG is the instruction that stores one tag, and Poke does the same through ptrace.
-        if (op instanceof Stg store) {
-            return tagStore(
-                    store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
-        }
-        if (op instanceof Ptrace.Poke store) {
-            return tagStore(
-                    store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
-        }
-        if (op instanceof TagRange store) {
-            TagSpan span = store.granules();
-            return tagStore(
-                    store.mm(),
-                    store.va(),
-                    old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
-        }
-        // TagHeap tags the whole page as a heap allocator would: neighbouring objects get different tags.
-        if (op instanceof TagHeap store) {
-            return tagStore(
-                    store.mm(), store.va(), old -> Tags.of(HeapTags.of(granules, store.objects(), store.tag())));
-        }
-        return null;
+        return switch (op) {
+            case Store store -> dataStore(store.mm(), store.va(), store.data());
+            case Smmu.Store store -> dataStore(store.mm(), store.va(), store.data());
+            case GupWrite store -> dataStore(store.mm(), store.va(), store.data());
+            // STG is the instruction that stores one tag, and Poke does the same through ptrace.
+            case Stg store ->
+                tagStore(
+                        store.mm(),
+                        store.va(),
+                        old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
+            case Ptrace.Poke store ->
+                tagStore(
+                        store.mm(),
+                        store.va(),
+                        old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
+            case TagRange store -> {
+                TagSpan span = store.granules();
+                yield tagStore(
+                        store.mm(),
+                        store.va(),
+                        old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
+            }
+            // TagHeap tags the whole page as a heap allocator would: neighbouring objects get different tags.
+            case TagHeap store ->
+                tagStore(store.mm(), store.va(), _ -> Tags.of(HeapTags.of(granules, store.objects(), store.tag())));
+            default -> null;
+        };
     }
 
     private static MemoryAccess dataLoad(MmId mm, Va va) {

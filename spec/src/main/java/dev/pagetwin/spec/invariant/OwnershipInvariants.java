@@ -30,13 +30,13 @@ final class OwnershipInvariants {
                     .risk("{0} can write to its page at {1}, which has other users")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, _) -> {
                             if (entry.prot().writable() && isPrivate(m, entry.page())) {
                                 checks.expect(countMappings(m, entry.page()) == 1, mm, va);
                             }
                         });
-                        PteWalker.migrating(m, (mm, va, entry, stored) -> {
+                        PteWalker.migrating(m, (mm, va, entry, _) -> {
                             if (entry.writable() && isPrivate(m, m.migrationTarget(entry.page()))) {
                                 checks.expect(countMappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
@@ -49,8 +49,8 @@ final class OwnershipInvariants {
                     .says("A writable private PTE maps an exclusive page.")
                     .risk("{0} can write to its page at {1}, which is not marked exclusive")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, _) -> {
                             if (entry.prot().writable() && isPrivate(m, entry.page())) {
                                 checks.expect(m.page(entry.page()).exclusive(), mm, va);
                             }
@@ -63,18 +63,18 @@ final class OwnershipInvariants {
                     .risk("the page of {0} at {1} is marked exclusive, but has other users")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, _) -> {
                             if (m.page(entry.page()).exclusive()) {
                                 checks.expect(countOwners(m, entry.page()) == 1, mm, va);
                             }
                         });
-                        PteWalker.migrating(m, (mm, va, entry, stored) -> {
+                        PteWalker.migrating(m, (mm, va, entry, _) -> {
                             if (entry.exclusive() && isPrivate(m, m.migrationTarget(entry.page()))) {
                                 checks.expect(countOwners(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
                         });
-                        PteWalker.swapped(m, (mm, va, entry, stored) -> {
+                        PteWalker.swapped(m, (mm, va, entry, _) -> {
                             if (entry.exclusive()) {
                                 // The owners are the slot's swap entries. If the slot has a page in the swap cache, the
                                 // PTEs of that page are owners too.
@@ -92,8 +92,8 @@ final class OwnershipInvariants {
                     .risk("the page of {0} at {1} is pinned, but not marked exclusive")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, _) -> {
                             if (m.pins(entry.page()) > 0 && isPrivate(m, entry.page())) {
                                 checks.expect(m.page(entry.page()).exclusive(), mm, va);
                             }
@@ -105,7 +105,7 @@ final class OwnershipInvariants {
                     .says("A pinned private page stays mapped at its address until the process unmaps or moves it.")
                     .harm("the pinned page of {0} at {1} is no longer mapped there")
                     .onKernels(KernelCheck.READS)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.mms().forEach((id, mm) -> checkPins(id, mm, checks));
                     }));
 

@@ -18,39 +18,28 @@ record PageFault(MmId mm, Va va, boolean write) {
     /** The fault that a step ends. Null if it ends none, or ends a swap fault. */
     static @Nullable PageFault of(TakenStep step) {
         Op op = step.op();
-        if (op instanceof Fault fault) {
-            return new PageFault(fault.mm(), fault.va(), fault.write());
-        }
-        if (op instanceof Shmem.Fault fault) {
-            return new PageFault(fault.mm(), fault.va(), fault.write());
-        }
-        if (op instanceof ZeroPage.Fault fault) {
-            return new PageFault(fault.mm(), fault.va(), /* write= */ false);
-        }
-        if (op instanceof Large.Fault fault) {
-            return forWrite(fault.mm(), fault.va());
-        }
-        if (op instanceof Pmd.Fault fault) {
-            return forWrite(fault.mm(), fault.va());
-        }
-        if (op instanceof ZeroPage.Cow fault) {
-            return forWrite(fault.mm(), fault.va());
-        }
-        if (op instanceof Cow.Map map && step.call(map.mm()) instanceof Call.Copying fault) {
-            return new PageFault(map.mm(), fault.va(), !fault.unshare());
-        }
-        return reusing(op);
+        return switch (op) {
+            case Fault fault -> new PageFault(fault.mm(), fault.va(), fault.write());
+            case Shmem.Fault fault -> new PageFault(fault.mm(), fault.va(), fault.write());
+            case ZeroPage.Fault fault -> new PageFault(fault.mm(), fault.va(), /* write= */ false);
+            case Large.Fault fault -> forWrite(fault.mm(), fault.va());
+            case Pmd.Fault fault -> forWrite(fault.mm(), fault.va());
+            case ZeroPage.Cow fault -> forWrite(fault.mm(), fault.va());
+            case Cow.Map map
+            when step.call(map.mm()) instanceof Call.Copying fault ->
+                new PageFault(map.mm(), fault.va(), !fault.unshare());
+            default -> reusing(op);
+        };
     }
 
     /** The write fault that a step ends by reusing the mapped page, or null. */
     static @Nullable PageFault reusing(Op op) {
-        if (op instanceof Cow.Reuse fault) {
-            return forWrite(fault.mm(), fault.va());
-        }
-        if (op instanceof LargeReuse fault) {
-            return forWrite(fault.mm(), fault.va());
-        }
-        return op instanceof Pmd.Reuse fault ? forWrite(fault.mm(), fault.va()) : null;
+        return switch (op) {
+            case Cow.Reuse fault -> forWrite(fault.mm(), fault.va());
+            case LargeReuse fault -> forWrite(fault.mm(), fault.va());
+            case Pmd.Reuse fault -> forWrite(fault.mm(), fault.va());
+            default -> null;
+        };
     }
 
     private static PageFault forWrite(MmId mm, Va va) {

@@ -22,7 +22,7 @@ final class PageInvariants {
                     .says("A free page is blank: no content, no PG_mte_tagged.")
                     .risk("the next owner of page frame {0} may see stale content")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.pages().forEach((pfn, page) -> {
                             if (m.free(pfn)) {
                                 checks.expect(page.equals(m.blank()), pfn);
@@ -35,8 +35,8 @@ final class PageInvariants {
                     .says("A page that is mapped or in the page cache is allocated.")
                     .risk("the page of {0} at {1} may be reallocated while in use")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.present(m, (mm, va, entry, stored) -> checks.expect(!m.free(entry.page()), mm, va));
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, _) -> checks.expect(!m.free(entry.page()), mm, va));
                         m.file().entries().forEach((offset, entry) -> { // the model's one shmem file
                             if (entry instanceof FileEntry.Resident resident) {
                                 checks.expect(!m.free(resident.page()), offset);
@@ -50,8 +50,8 @@ final class PageInvariants {
                     .says("A migration entry points to a page that migration has locked.")
                     .harm("{0} waits forever at {1}: the migration entry is never removed")
                     .onKernels(KernelCheck.NEEDS_RUNNING_CALL)
-                    .checkedBy((m, accounting, checks) -> {
-                        PteWalker.migrating(m, (mm, va, entry, stored) -> {
+                    .checkedBy((m, _, checks) -> {
+                        PteWalker.migrating(m, (mm, va, entry, _) -> {
                             Pfn page = entry.page();
                             checks.expect(!m.free(page) && m.folio(page).lock() == FolioLock.MIGRATION, mm, va);
                         });
@@ -63,7 +63,7 @@ final class PageInvariants {
                     .says("A migration destination has exactly one source.")
                     .harm("page frame {0} leaks: it is a migration destination without a source")
                     .onKernels(KernelCheck.NEEDS_RUNNING_CALL)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.folios().forEach((page, folio) -> {
                             if (folio.lock() == FolioLock.DESTINATION) {
                                 int sources = m.folios().count(source -> {

@@ -87,19 +87,17 @@ final class PmdInvariants {
     }
 
     private static PendingChange pendingChange(@Nullable Call call, Va va) {
-        if (call instanceof Call.Protecting protecting && va.isBetween(protecting.next(), protecting.last())) {
-            return PendingChange.PROTECTED;
-        }
-        if (call instanceof Call.Zapping zapping && va.isBetween(zapping.first(), zapping.last())) {
-            return PendingChange.ZAPPED;
-        }
-        // The old range of an mremap. If the range shrinks, its tail is unmapped instead of moved.
-        if (call instanceof Call.Moving move && va.isIn(move.from(), move.len())) {
-            return MoveRanges.isUnmapped(move, va) ? PendingChange.ZAPPED : PendingChange.MOVED;
-        }
-        // Outside its old range, mremap unmaps only its destination.
-        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va)
-                ? PendingChange.REPLACED
-                : PendingChange.KEPT;
+        return switch (call) {
+            case Call.Protecting protecting
+            when va.isBetween(protecting.next(), protecting.last()) -> PendingChange.PROTECTED;
+            case Call.Zapping zapping when va.isBetween(zapping.first(), zapping.last()) -> PendingChange.ZAPPED;
+            // The old range of an mremap. If the range shrinks, its tail is unmapped instead of moved.
+            case Call.Moving move
+            when va.isIn(move.from(), move.len()) ->
+                MoveRanges.isUnmapped(move, va) ? PendingChange.ZAPPED : PendingChange.MOVED;
+            // Outside its old range, mremap unmaps only its destination.
+            case Call.Moving move when MoveRanges.isUnmapped(move, va) -> PendingChange.REPLACED;
+            case null, default -> PendingChange.KEPT;
+        };
     }
 }

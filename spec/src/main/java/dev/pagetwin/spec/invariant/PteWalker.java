@@ -87,10 +87,10 @@ final class PteWalker {
         // that was last stored at each offset.
         m.file().entries().forEach((offset, entry) -> {
             Content stored = m.file().ghost().at(offset);
-            if (entry instanceof FileEntry.Resident resident) {
-                visitor.visit("somebody", offset, m.page(resident.page()), stored);
-            } else if (entry instanceof FileEntry.Swapped swapped) {
-                visitor.visit("somebody", offset, afterSwapIn(m, swapped.slot()), stored);
+            switch (entry) {
+                case FileEntry.Resident resident -> visitor.visit("somebody", offset, m.page(resident.page()), stored);
+                case FileEntry.Swapped swapped ->
+                    visitor.visit("somebody", offset, afterSwapIn(m, swapped.slot()), stored);
             }
         });
     }

@@ -32,18 +32,18 @@ final class StructureInvariants {
                     .says("A slot's data is in one place, and the swap slot cache is empty during swapoff.")
                     .with(Attribute.COUNTS_HOLDERS) // marks the rule as slow
                     .onKernels(MODEL_ONLY)
-                    .checkedBy((m, accounting, checks) -> checkSlots(m, checks)),
+                    .checkedBy((m, _, checks) -> checkSlots(m, checks)),
             Invariant.named("AddressSpaceIsWellFormed")
                     .says("PMD mappings are aligned, and exactly the private pages have content of their own.")
                     .onKernels(MODEL_ONLY)
-                    .checkedBy((m, accounting, checks) -> checkAddressSpaces(m, checks)),
+                    .checkedBy((m, _, checks) -> checkAddressSpaces(m, checks)),
 
             // The PTEs of a contpte block share one TLB entry, so an access to one page may set the access flag in
             // any of them. The model therefore calls a PTE old only if all PTEs of its folio in that process are old.
             Invariant.named("FolioPtesAgeTogether")
                     .says("If one PTE of a folio is certainly old, so are the others in its address space.")
                     .onKernels(MODEL_ONLY)
-                    .checkedBy((m, accounting, checks) -> m.mms().forEach((id, mm) -> checkAges(m, id, mm, checks))));
+                    .checkedBy((m, _, checks) -> m.mms().forEach((id, mm) -> checkAges(m, id, mm, checks))));
 
     private StructureInvariants() {}
 

@@ -86,21 +86,21 @@ final class SuccessInvariants {
 
     /** After an unmap the PTE is not present, and after a split the folios have the requested sizes. */
     private static void checkUnmapOrSplit(TakenStep step, Checks checks) {
-        Op op = step.op();
-        if (op instanceof Reclaim.Unmap unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof Pageout.Unmap unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof Migrate.Unmap unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof Pmd.Unmap unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof LazyFree.Discard unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof Batch.Discard unmap) {
-            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
-        } else if (op instanceof Split split) {
-            checkSplit(step, split, checks);
+        switch (step.op()) {
+            case Reclaim.Unmap unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case Pageout.Unmap unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case Migrate.Unmap unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case Pmd.Unmap unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case LazyFree.Discard unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case Batch.Discard unmap ->
+                checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            case Split split -> checkSplit(step, split, checks);
+            default -> {}
         }
     }
 

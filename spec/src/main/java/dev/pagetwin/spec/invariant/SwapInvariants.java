@@ -26,10 +26,10 @@ final class SwapInvariants {
                     .says("A swap entry, in a page table or in shmem, points to a slot in use.")
                     .risk("the page of {0} at {1} is lost as soon as its swap slot is reused")
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         PteWalker.swapped(
                                 m,
-                                (mm, va, entry, stored) ->
+                                (mm, va, entry, _) ->
                                         checks.expect(m.slot(entry.slot()).state() == SlotState.IN_USE, mm, va));
                         m.file().entries().forEach((offset, entry) -> {
                             if (entry instanceof FileEntry.Swapped swapped) { // a swapped-out page of shmem
@@ -43,7 +43,7 @@ final class SwapInvariants {
                     .says("The slot of a swap cache page is in use.")
                     .risk("the next owner of a swap slot may find stale page {0}")
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.folios().forEach((page, folio) -> {
                             SlotId slot = folio.slot();
                             if (slot != null) {
@@ -61,7 +61,7 @@ final class SwapInvariants {
                     .harm("swap slot {0} leaks: it is allocated but unreferenced")
                     .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.slots().forEach((id, slot) -> {
                             if (slot.state() == SlotState.IN_USE) {
                                 checks.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
@@ -75,7 +75,7 @@ final class SwapInvariants {
                     .says("A slot has at most one swap cache page.")
                     .risk("two pages cache one swap slot: page {0} may be lost")
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.folios().forEach((page, folio) -> {
                             SlotId slot = folio.slot();
                             if (slot != null) {
@@ -91,7 +91,7 @@ final class SwapInvariants {
                     .says("Every slot of a disabled swap device is free.")
                     .harm("the content of swap slot {0} is lost: its swap device is disabled")
                     .onKernels(KernelCheck.none("swapoff frees the counts with the device"))
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.slots().forEach((id, slot) -> {
                             if (m.deviceStateOf(id) == SwapDeviceState.OFF) {
                                 checks.expect(slot.state() == SlotState.FREE, id);

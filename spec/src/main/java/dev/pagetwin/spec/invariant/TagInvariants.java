@@ -16,7 +16,7 @@ final class TagInvariants {
                     .says("A page with only PG_mte_lock set is having its tags cleared by exactly one call.")
                     .risk("a task that tags page {0} may wait forever, or clear another task's tags")
                     .onKernels(KernelCheck.NEEDS_RUNNING_CALL)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.pages().forEach((page, content) -> {
                             if (content.tagState() == TagState.LOCKED) {
                                 checks.expect(countCallsClearingTags(m, page) == 1, page);
@@ -28,7 +28,7 @@ final class TagInvariants {
             Invariant.named("ClearingPrecedesFlag")
                     .says("During tag initialisation a page has PG_mte_lock; PG_mte_tagged is set afterwards.")
                     .onKernels(KernelCheck.NEEDS_RUNNING_CALL)
-                    .checkedBy((m, accounting, checks) -> {
+                    .checkedBy((m, _, checks) -> {
                         m.mms().forEach((id, mm) -> {
                             if (mm.call() instanceof Call.Protecting p
                                     && p.clearing()

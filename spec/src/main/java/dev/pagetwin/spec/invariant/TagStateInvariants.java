@@ -20,7 +20,7 @@ final class TagStateInvariants {
             .says(
                     "Only tagged pages hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
             .onKernels(StructureInvariants.MODEL_ONLY)
-            .checkedBy((m, accounting, checks) -> checkPages(m, checks)));
+            .checkedBy((m, _, checks) -> checkPages(m, checks)));
 
     private TagStateInvariants() {}
 

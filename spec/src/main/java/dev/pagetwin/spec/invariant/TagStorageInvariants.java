@@ -37,28 +37,28 @@ final class TagStorageInvariants {
                     .says("A page mapped by an accessible tagged PTE has tag storage.")
                     .harm("{0} can access tags at {1}, but the page has no tag storage")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkTaggedPtes(m, checks)),
+                    .checkedBy((m, _, checks) -> checkTaggedPtes(m, checks)),
 
             // Every access to a tagged mapping must fault until the page has tag storage.
             Invariant.named("PteWithoutStorageIsProtNone")
                     .says("A PTE that waits for tag storage is PROT_NONE and tagged, in a tagged VMA.")
                     .risk("{0} may access its page at {1} before it has tag storage")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkWaitingPtes(m, checks)),
+                    .checkedBy((m, _, checks) -> checkWaitingPtes(m, checks)),
             Invariant.named("TagBlockHoldsTagsOrData")
                     .says("A tag storage block that holds tags holds no data.")
                     .harm("the data in block {0} and the tags of other pages overwrite each other")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkReservedBlocksAreEmpty(m, checks)),
+                    .checkedBy((m, _, checks) -> checkReservedBlocksAreEmpty(m, checks)),
             Invariant.named("StorageIsNotTagged")
                     .says("A page of tag storage is without storage of its own.")
                     .risk("page {0} may free tag storage that it never had, corrupting other pages' tags")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkPagesInsideStorage(m, checks)),
+                    .checkedBy((m, _, checks) -> checkPagesInsideStorage(m, checks)),
             Invariant.named("TagStorageCoversFolio")
                     .says("Either all pages of a folio have tag storage reserved, or none has.")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkLargeFolios(m, checks)),
+                    .checkedBy((m, _, checks) -> checkLargeFolios(m, checks)),
             Invariant.named("TagBlockCountMatchesUsers")
                     .says("The count of a block of tag storage is the number of pages whose tags are in it.")
                     .risk("tag storage block {0} is freed too early or never: tags and data may overwrite each other")
@@ -68,13 +68,13 @@ final class TagStorageInvariants {
             Invariant.named("TagReservationsAreSerialised")
                     .says("One fault at a time reserves tag storage, for a data folio that has none.")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
-                    .checkedBy((m, accounting, checks) -> checkReservingFaults(m, checks)));
+                    .checkedBy((m, _, checks) -> checkReservingFaults(m, checks)));
 
     private TagStorageInvariants() {}
 
     private static void checkTaggedPtes(Machine m, Checks checks) {
         boolean isStorageDynamic = m.managed();
-        PteWalker.present(m, (mm, va, pte, expectedContent) -> {
+        PteWalker.present(m, (mm, va, pte, _) -> {
             if (isStorageDynamic && pte.exposesTags()) {
                 checks.expect(m.hasStorage(pte.page()), mm, va);
             }
@@ -104,7 +104,7 @@ final class TagStorageInvariants {
     }
 
     private static void checkPagesInsideStorage(Machine m, Checks checks) {
-        m.folios().forEach((head, folio) -> {
+        m.folios().forEach((head, _) -> {
             for (Pfn page : m.pagesOf(head)) {
                 boolean isInsideTagStorage = m.blockAround(page) != null;
                 if (isInsideTagStorage) {

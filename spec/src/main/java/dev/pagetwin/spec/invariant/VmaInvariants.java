@@ -26,7 +26,7 @@ final class VmaInvariants {
                     .says(
                             "A PTE has a VMA, with its memory type, its read permission and at most its write permission, unless a call has yet to reach it.")
                     .onKernels(KernelCheck.none("VMAs are not read"))
-                    .checkedBy((m, accounting, checks) -> checkPtes(m, checks)),
+                    .checkedBy((m, _, checks) -> checkPtes(m, checks)),
             Invariant.named("VmasChangeAsRequested")
                     .says("A system call gives its range the VMAs that it asks for, and no other VMA changes.")
                     .onKernels(KernelCheck.NEEDS_STEPS)

@@ -42,38 +42,28 @@ record VmaRequest(MmId mm, Va first, int len, Change change) {
 
     /** The request that the operation makes in state {@code m}. Null if it makes none, or is an mremap that moves. */
     static @Nullable VmaRequest of(Op op, Machine m) {
-        if (op instanceof Mmap call) {
-            return fillHoles(call.mm(), call.va(), call.len(), newVma(call.prot(), call.mte(), /* offset= */ null));
-        }
-        if (op instanceof Shmem.Mmap call) {
-            return fillHoles(call.mm(), call.va(), call.len(), newVma(call.prot(), call.mte(), call.off()));
-        }
-        if (op instanceof Munmap call) {
-            return remove(call.mm(), call.va(), call.len());
-        }
-        if (op instanceof Exit call) {
-            return remove(call.mm(), Va.of(0), m.bounds().vas());
-        }
-        if (op instanceof Fork call && m.alive(call.mm())) {
-            Mm parent = m.mm(call.mm());
-            return new VmaRequest(call.child(), Va.of(0), m.bounds().vas(), (old, i) -> inherited(parent, Va.of(i)));
-        }
-        if (op instanceof Mremap call && call.to() == null && m.alive(call.mm())) {
-            return resizeInPlace(call, m);
-        }
-        if (op instanceof Mprotect call) {
-            return changeExisting(call.mm(), call.va(), call.len(), old -> withProtection(old, call));
-        }
-        if (op instanceof Mlock call) {
-            return changeExisting(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
-        }
-        if (op instanceof Munlock call) {
-            return changeExisting(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ false));
-        }
-        if (op instanceof MadviseFork call) {
-            return changeExisting(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()));
-        }
-        return null;
+        return switch (op) {
+            case Mmap call ->
+                fillHoles(call.mm(), call.va(), call.len(), newVma(call.prot(), call.mte(), /* offset= */ null));
+            case Shmem.Mmap call ->
+                fillHoles(call.mm(), call.va(), call.len(), newVma(call.prot(), call.mte(), call.off()));
+            case Munmap call -> remove(call.mm(), call.va(), call.len());
+            case Exit call -> remove(call.mm(), Va.of(0), m.bounds().vas());
+            case Fork call
+            when m.alive(call.mm()) -> {
+                Mm parent = m.mm(call.mm());
+                yield new VmaRequest(call.child(), Va.of(0), m.bounds().vas(), (_, i) -> inherited(parent, Va.of(i)));
+            }
+            case Mremap call when call.to() == null && m.alive(call.mm()) -> resizeInPlace(call, m);
+            case Mprotect call -> changeExisting(call.mm(), call.va(), call.len(), old -> withProtection(old, call));
+            case Mlock call ->
+                changeExisting(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
+            case Munlock call ->
+                changeExisting(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ false));
+            case MadviseFork call ->
+                changeExisting(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()));
+            default -> null;
+        };
     }
 
     // ---- The kinds of request
@@ -84,7 +74,7 @@ record VmaRequest(MmId mm, Va first, int len, Change change) {
     }
 
     private static VmaRequest remove(MmId mm, Va first, int len) {
-        return new VmaRequest(mm, first, len, (old, i) -> null);
+        return new VmaRequest(mm, first, len, (_, _) -> null);
     }
 
     private static VmaRequest resizeInPlace(Mremap call, Machine m) {
@@ -98,7 +88,7 @@ record VmaRequest(MmId mm, Va first, int len, Change change) {
     }
 
     private static VmaRequest changeExisting(MmId mm, Va first, int len, UnaryOperator<Vma> change) {
-        return new VmaRequest(mm, first, len, (old, i) -> old == null ? null : change.apply(old));
+        return new VmaRequest(mm, first, len, (old, _) -> old == null ? null : change.apply(old));
     }
 
     // ---- The VMA of one page

@@ -40,7 +40,7 @@ public enum BlockChange {
      */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
         // Without a BlockAfterStep at the end, the step has written to no block.
-        if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockAfterStep)) {
+        if (events.isEmpty() || !(events.getLast() instanceof BlockAfterStep)) {
             return;
         }
         Map<BlockChange, Long> found = new EnumMap<>(BlockChange.class);

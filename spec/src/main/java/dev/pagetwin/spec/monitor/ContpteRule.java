@@ -111,7 +111,7 @@ public enum ContpteRule {
 
     /** Returns the code of a monitor, which tests the property on each contpte block that a step has written to. */
     private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
-        return (before, events, checks) -> {
+        return (_, events, checks) -> {
             for (HardwareEvent event : events) {
                 if (event instanceof BlockAfterStep block && block.contiguous()) {
                     checks.expect(property.test(block), block.first());

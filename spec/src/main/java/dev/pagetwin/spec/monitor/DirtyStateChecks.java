@@ -37,19 +37,20 @@ final class DirtyStateChecks {
     }
 
     void apply(MmuEvent event) {
-        if (event instanceof Stored store) {
-            CriticalSection section = sections.computeIfAbsent(store.thread(), unused -> new CriticalSection());
-            section.recordIfRemoval(store);
-            section.checkIfRewrite(store);
-        } else if (event instanceof MmuEvent.CleanFolio clean) {
-            reportPendingBreach(clean);
-        } else if (event instanceof MmuEvent.Unlocked unlock) {
-            sections.remove(unlock.thread());
-        } else if (event instanceof MmuEvent.Returned returned) { // to user space
-            sections.remove(returned.thread());
-            threadsRevokingWrites.remove(returned.thread());
-        } else if (event instanceof MmuEvent.Revoking call && !call.reads()) {
-            threadsRevokingWrites.add(call.thread());
+        switch (event) {
+            case Stored store -> {
+                CriticalSection section = sections.computeIfAbsent(store.thread(), _ -> new CriticalSection());
+                section.recordIfRemoval(store);
+                section.checkIfRewrite(store);
+            }
+            case MmuEvent.CleanFolio clean -> reportPendingBreach(clean);
+            case MmuEvent.Unlocked unlock -> sections.remove(unlock.thread());
+            case MmuEvent.Returned returned -> { // to user space
+                sections.remove(returned.thread());
+                threadsRevokingWrites.remove(returned.thread());
+            }
+            case MmuEvent.Revoking call when !call.reads() -> threadsRevokingWrites.add(call.thread());
+            default -> {}
         }
     }
 

@@ -18,7 +18,7 @@ final class RaceMonitors {
      * A dirty {@code Marked} event says that the other CPU's store made a PTE dirty. An {@code EndedClean} event says
      * that this dirty bit was missing after the step.
      */
-    static final Monitor NO_LOST_DIRTY_BIT = new Monitor(MmuRule.NO_LOST_DIRTY_BIT, (before, events, checks) -> {
+    static final Monitor NO_LOST_DIRTY_BIT = new Monitor(MmuRule.NO_LOST_DIRTY_BIT, (_, events, checks) -> {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
                 checks.expect(!events.contains(new HardwareEvent.EndedClean()), mark.va());
@@ -38,7 +38,7 @@ final class RaceMonitors {
                     "the comment in contpte_ptep_get_lockless()",
                     "a lockless reader of {0} gets the young or dirty bit of another mapping"),
             KernelCheck.none("loads of PTEs are not traced; --source tests contpte.c in the model"),
-            (before, events, checks) -> {
+            (_, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof ReadLockless read) {
                         checks.expect(isConsistent(read, events), read.va());

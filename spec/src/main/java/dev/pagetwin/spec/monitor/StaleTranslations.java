@@ -153,7 +153,7 @@ final class StaleTranslations {
                 if (stale.store.entry().pages() > 1) {
                     upperLevelEntries.add(stale);
                 } else {
-                    ptes.computeIfAbsent(key.applyAsLong(stale), unused -> new ArrayList<>())
+                    ptes.computeIfAbsent(key.applyAsLong(stale), _ -> new ArrayList<>())
                             .add(stale);
                 }
             }

@@ -20,7 +20,7 @@ final class SuspectedBreaches {
     }
 
     void add(Breach breach) {
-        byAsid.computeIfAbsent(breach.store().entry().asid(), unused -> new ArrayList<>())
+        byAsid.computeIfAbsent(breach.store().entry().asid(), _ -> new ArrayList<>())
                 .add(breach);
     }
 
@@ -40,7 +40,7 @@ final class SuspectedBreaches {
 
     /** Ends an address space. Its suspected violations are dropped if the exemption is granted, and else reported. */
     void settle(int asid) {
-        confirm(asid, unused -> !checks.tryExempt(Exemption.DEAD_ASID));
+        confirm(asid, _ -> !checks.tryExempt(Exemption.DEAD_ASID));
         byAsid.remove(asid);
     }
 

@@ -164,7 +164,7 @@ final class TagExposure {
     }
 
     private void rememberFrame(long thread, long frame) {
-        framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
+        framesByThread.computeIfAbsent(thread, _ -> new HashSet<>()).add(frame);
     }
 
     /** Returns a violation, with the store that exposed the frame and the event that wrote its data or tags. */

@@ -38,13 +38,14 @@ final class TagMonitors {
             (before, events, checks) -> {
                 Map<Pfn, Boolean> written = new HashMap<>();
                 for (HardwareEvent event : events) {
-                    if (event instanceof HardwareEvent.Allocated allocated) {
-                        written.put(allocated.page(), false);
-                    } else if (event instanceof HardwareEvent.TagsWritten tags) {
-                        written.put(tags.page(), true);
-                    } else if (event instanceof HardwareEvent.FlagSet flag) {
-                        boolean writtenBefore = before.tagStates().apply(flag.page()) != TagState.UNTAGGED;
-                        checks.expect(written.getOrDefault(flag.page(), writtenBefore), flag.page());
+                    switch (event) {
+                        case HardwareEvent.Allocated(Pfn page) -> written.put(page, false);
+                        case HardwareEvent.TagsWritten(Pfn page) -> written.put(page, true);
+                        case HardwareEvent.FlagSet(Pfn page) -> {
+                            boolean writtenBefore = before.tagStates().apply(page) != TagState.UNTAGGED;
+                            checks.expect(written.getOrDefault(page, writtenBefore), page);
+                        }
+                        default -> {}
                     }
                 }
             });
@@ -62,7 +63,7 @@ final class TagMonitors {
                     Subject.TAG_BLOCK,
                     "dirty cache lines with {1} overwrite the new content of {0}"),
             KernelCheck.NEEDS_TAG_STORAGE,
-            (before, events, checks) -> {
+            (_, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.BlockReserved reserved) {
                         checks.expect(!reserved.dirtyData(), reserved.block(), "old data");
@@ -105,7 +106,7 @@ final class TagMonitors {
             new Rationale("the comment on might_sleep()", "tasks that wait for the lock may deadlock"),
             new KernelCheck(
                     KernelCheck.Basis.BUILT_KERNEL, "by the kernel's CONFIG_DEBUG_ATOMIC_SLEEP, without a count"),
-            (before, events, checks) -> {
+            (_, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.MightSleep sleep) {
                         checks.expect(!sleep.atomic());

@@ -50,27 +50,30 @@ final class Tlb {
     }
 
     void apply(MmuEvent event) {
-        if (event instanceof Stored store) {
-            applyStore(store);
-        } else if (event instanceof Invalidated tlbi) { // a TLBI instruction
-            applyTlbi(tlbi);
-        } else if (event instanceof Barrier dsb) { // a DSB, which may complete a flush
-            updateAndRetire(dsb, stale -> stale.applyBarrier(dsb));
-        } else if (event instanceof Filled fill) { // a frame gets new content
-            checkReuse(fill, fill.frame(), /* frames= */ 1);
-        } else if (event instanceof MmuEvent.Recycled pages) { // frames are freed or allocated
-            checkReuse(pages, pages.frame(), pages.frames());
-        } else if (event instanceof MmuEvent.Revoking call) { // a call such as munmap begins
-            revokingCalls.begin(call, this::staleIn);
-        } else if (event instanceof MmuEvent.Placeholder change) { // a swap or migration entry is set or cleared
-            changePlaceholder(change);
-        } else if (event instanceof Returned returned) { // a thread returns to user space
-            revokingCalls.end(returned, this::staleIn);
-            leaveKernel(returned);
-        } else if (event instanceof MmuEvent.Idle idle) { // no thread can run
-            staleByAsid.values().forEach(space -> space.recordIdle(idle));
-        } else if (event instanceof MmuEvent.Ended ended) { // the address space was exiting, and is now gone
-            suspects.settle(ended.asid());
+        switch (event) {
+            case Stored store -> applyStore(store);
+            // A TLBI instruction.
+            case Invalidated tlbi -> applyTlbi(tlbi);
+            // A DSB, which may complete a flush.
+            case Barrier dsb -> updateAndRetire(dsb, stale -> stale.applyBarrier(dsb));
+            // A frame gets new content.
+            case Filled fill -> checkReuse(fill, fill.frame(), /* frames= */ 1);
+            // Frames are freed or allocated.
+            case MmuEvent.Recycled pages -> checkReuse(pages, pages.frame(), pages.frames());
+            // A call such as munmap begins.
+            case MmuEvent.Revoking call -> revokingCalls.begin(call, this::staleIn);
+            // A swap or migration entry is set or cleared.
+            case MmuEvent.Placeholder change -> changePlaceholder(change);
+            // A thread returns to user space.
+            case Returned returned -> {
+                revokingCalls.end(returned, this::staleIn);
+                leaveKernel(returned);
+            }
+            // No thread can run.
+            case MmuEvent.Idle idle -> staleByAsid.values().forEach(space -> space.recordIdle(idle));
+            // The address space was exiting, and is now gone.
+            case MmuEvent.Ended ended -> suspects.settle(ended.asid());
+            case MmuEvent.Ordered _, MmuEvent.Unlocked _, MmuEvent.CleanFolio _, MmuEvent.TagsFilled _ -> {}
         }
     }
 
@@ -81,7 +84,7 @@ final class Tlb {
         dirtyBits.check(newStore);
         if (was != null && !newEntries.isHarmlessInTlb(was, now)) {
             staleByAsid
-                    .computeIfAbsent(newStore.entry().asid(), unused -> new StaleTranslations())
+                    .computeIfAbsent(newStore.entry().asid(), _ -> new StaleTranslations())
                     .add(new StaleTranslation(newStore, was));
             deadlines.recordFlushOwedBy(newStore.thread());
         }
@@ -123,7 +126,7 @@ final class Tlb {
     /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
         // The process runs again, so it was not exiting: report all violations that were held back for it.
-        suspects.confirm(returned.asid(), unused -> true);
+        suspects.confirm(returned.asid(), _ -> true);
         deadlines.recordReturnOf(returned.thread());
         updateAndRetire(returned, stale -> deadlines.reportIfOverdue(stale, returned));
     }

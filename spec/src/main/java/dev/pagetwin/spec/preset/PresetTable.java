@@ -114,7 +114,7 @@ final class PresetTable {
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
             // An indented line belongs to the last preset. Presets are immutable, so replace it.
-            Preset current = presets.remove(presets.size() - 1);
+            Preset current = presets.removeLast();
             presets.add(withProperty(current, words[0], words[1]));
         } else {
             String[] row = SPACES.split(line);

@@ -143,7 +143,7 @@ public final class Presets {
     /** The members of a family, or an empty list if there is no such family. */
     public static List<Preset> members(String family) {
         return switch (family) {
-            case "pairs" -> Features.pairs(pair -> true);
+            case "pairs" -> Features.pairs(_ -> true);
             case "core" -> Features.pairs(Presets::isCorePair);
             case "triples" -> Features.triples();
             case Widening.FAMILY ->

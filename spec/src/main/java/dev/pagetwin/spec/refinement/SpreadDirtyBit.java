@@ -46,7 +46,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         // The step may have removed a PTE that had the bit. So the second guess adds the pages that are now unmapped.
         outcomes.add(step.apply(spread(afterStore, page -> isDirtyInDesign(page) || !isMappedIn(design, page))));
         // The step may have cleaned a PTE that had the bit. So the third guess is all pages.
-        outcomes.add(step.apply(spread(afterStore, page -> true)));
+        outcomes.add(step.apply(spread(afterStore, _ -> true)));
 
         // Case 2: the step came first, and then the store. The bit may not spread to a page that the step has cleaned.
         Outcome stepOutcome = step.apply(before);

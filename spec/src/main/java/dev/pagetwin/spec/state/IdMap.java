@@ -47,12 +47,12 @@ public final class IdMap<K extends Id, V> {
 
     /** A map over these ids that holds nothing. */
     public static <K extends Id, V> IdMap<K, V> empty(List<K> universe) {
-        return of(universe, id -> null);
+        return of(universe, _ -> null);
     }
 
     /** A map that holds the same value for each of these ids. */
     public static <K extends Id, V> IdMap<K, V> filled(List<K> universe, V value) {
-        return of(universe, id -> value);
+        return of(universe, _ -> value);
     }
 
     /** All possible keys, in order. */
@@ -112,7 +112,7 @@ public final class IdMap<K extends Id, V> {
     /** The ids that have a value, in order. */
     public List<K> keys() {
         List<K> keys = new ArrayList<>();
-        forEach((k, v) -> keys.add(k));
+        forEach((k, _) -> keys.add(k));
         return keys;
     }
 

@@ -40,7 +40,7 @@ public final class Blocks {
         Blocks blocks = new Blocks(first);
         for (int page = first; page < first + pages; page++) {
             int blockStart = region.block(region.tagPage(page));
-            BitSet blockUsers = blocks.users.computeIfAbsent(blockStart, key -> new BitSet());
+            BitSet blockUsers = blocks.users.computeIfAbsent(blockStart, _ -> new BitSet());
             blockUsers.set(page - first);
         }
         return blocks;

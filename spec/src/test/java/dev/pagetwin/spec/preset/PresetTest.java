@@ -128,10 +128,10 @@ class PresetTest {
         boolean unmanaged = kind.codePath().equals(Preset.STORAGE)
                 && preset.bounds().regions().isEmpty();
         if (off || unmanaged || preset.disabled().contains(kind.name())) {
-            return op -> true;
+            return _ -> true;
         }
         if (preset.disabled().stream().noneMatch(text -> text.startsWith(kind.name() + " "))) {
-            return op -> false;
+            return _ -> false;
         }
         return op -> isFrozen(preset, kind, op.toString());
     }

@@ -53,7 +53,7 @@ public final class Finishing {
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             if (isFinishingKind(kind)) {
-                steps.addAll(kind.all(bounds, (arg, value) -> !injectsFailure(value)));
+                steps.addAll(kind.all(bounds, (_, value) -> !injectsFailure(value)));
             }
         }
         return steps;
@@ -97,16 +97,12 @@ public final class Finishing {
      * ENOMEM. Without such steps, a small model that runs out of frames would seem to be deadlocked.
      */
     public static boolean mayFinishIn(Op step, Machine m) {
-        if (step instanceof Readahead read) {
-            return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
-        }
-        if (step instanceof Migrate.Isolate isolate) {
-            return isInBlockToReserve(m, isolate.page());
-        }
-        if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
-            return m.claim() != null;
-        }
-        return !givesUp(step) || isOutOfMemory(m);
+        return switch (step) {
+            case Readahead read -> m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
+            case Migrate.Isolate isolate -> isInBlockToReserve(m, isolate.page());
+            case Migrate.Unmap _, Migrate.Copy _ -> m.claim() != null;
+            default -> !givesUp(step) || isOutOfMemory(m);
+        };
     }
 
     /** Whether a reservation is in progress, and the page lies in the block of tag storage that it needs next. */

@@ -148,7 +148,7 @@ public final class OpKind {
 
     /** Every operation of this kind within the bounds (the model's sizes). The last argument varies fastest. */
     public List<Op> all(Bounds bounds) {
-        return all(bounds, (arg, value) -> true);
+        return all(bounds, (_, _) -> true);
     }
 
     /** The number of argument combinations, capped at {@link Integer#MAX_VALUE}. */

@@ -46,18 +46,18 @@ public final class Teardown {
     public static @Nullable Op next(Machine m) {
         MmId id = m.mms().keys().get(0);
         // first() returns the first key of a map whose value passes the test, or null.
-        Va pinned = m.mm(id).pins().first(pin -> true);
+        Va pinned = m.mm(id).pins().first(_ -> true);
         if (pinned != null) {
             return new Unpin(id, pinned);
         }
         if (m.mms().size() > 1) {
             return new Exit(id);
         }
-        Va mapped = m.mm(id).vmas().first(vma -> true);
+        Va mapped = m.mm(id).vmas().first(_ -> true);
         if (mapped != null) {
             return new Munmap(id, mapped, /* len= */ 1);
         }
-        Offset offset = m.file().entries().first(entry -> true);
+        Offset offset = m.file().entries().first(_ -> true);
         if (offset != null) {
             return new Punch(offset);
         }

@@ -80,20 +80,18 @@ class BulkSteps {
     /** The operation that continues the system call in progress. {@code Alloc.OK} lets its allocations succeed. */
     private Op nextStep(MmId mm) {
         Call call = machine().mm(mm).call();
-        if (call instanceof Call.Forking) {
-            return new Fork.CopyPte(mm, Op.Alloc.OK);
-        }
-        if (call instanceof Call.Protecting) {
-            Op change = new Mprotect.ChangePte(mm);
-            boolean mustClearTagsFirst = change.guard(machine()) == Rejection.TAGS_NOT_CLEARED;
-            return mustClearTagsFirst ? new Mprotect.ClearTags(mm) : change;
-        }
-        if (call instanceof Call.Moving move) {
+        return switch (call) {
+            case Call.Forking _ -> new Fork.CopyPte(mm, Op.Alloc.OK);
+            case Call.Protecting _ -> {
+                Op change = new Mprotect.ChangePte(mm);
+                boolean mustClearTagsFirst = change.guard(machine()) == Rejection.TAGS_NOT_CLEARED;
+                yield mustClearTagsFirst ? new Mprotect.ClearTags(mm) : change;
+            }
             // next() is the next PTE to move. It is null while mremap is unmapping the destination or the old tail.
-            return move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
-        }
-        // The remaining calls are munmap and exit, which clear their PTEs one by one.
-        return new Zap(mm);
+            case Call.Moving move -> move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
+            // The remaining calls are munmap and exit, which clear their PTEs one by one.
+            case null, default -> new Zap(mm);
+        };
     }
 
     Outcome populate(Bulk.Populate call) {

@@ -161,7 +161,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     /** Copies the parent's expected content (its ghost: what it must read at the address) to the child. */
     static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
         Content stored = m.mm(mm).ghost().at(va);
-        return m.withGhost(child, va, unused -> stored);
+        return m.withGhost(child, va, _ -> stored);
     }
 
     /** Advances the call past the PTE that it has just handled. */

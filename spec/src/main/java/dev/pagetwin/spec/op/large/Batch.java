@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * argument {@code write} is true, the PTEs must also agree in their write bit.
  */
 public final class Batch {
-    private static final Predicate<Pfn> ANY_PAGE = page -> true;
+    private static final Predicate<Pfn> ANY_PAGE = _ -> true;
 
     private Batch() {}
 

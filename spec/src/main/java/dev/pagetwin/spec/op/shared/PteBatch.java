@@ -124,7 +124,7 @@ public final class PteBatch {
         if (pmdStartsHere) {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
         }
-        List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
+        List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, _ -> true);
         if (batch.size() <= 1) {
             return List.of();
         }

@@ -102,7 +102,7 @@ class SpillingTagStoreTest {
         assertThat(file.reads).isEqualTo(1);
         assertThat(tagStore.endPrefetches(key -> key == 1)).isEqualTo(1);
         assertThat(inMemory(tagStore)).containsExactly(1);
-        assertThat(tagStore.endPrefetches(key -> false)).isZero();
+        assertThat(tagStore.endPrefetches(_ -> false)).isZero();
         assertThat(inMemory(tagStore)).isEmpty();
         assertThat(tagStore.getEvenFromFile(1, out))
                 .as("the store has the tags")
@@ -129,7 +129,7 @@ class SpillingTagStoreTest {
         save(tagStore, 2, 3);
         assertThat(inMemory(tagStore)).containsExactly(1, 3);
         assertThat(file.records).isEqualTo(2);
-        assertThat(tagStore.endPrefetches(key -> false)).isZero();
+        assertThat(tagStore.endPrefetches(_ -> false)).isZero();
         assertThat(inMemory(tagStore)).containsExactly(3);
     }
 
@@ -144,7 +144,7 @@ class SpillingTagStoreTest {
                     .as("the store has the tags")
                     .isTrue();
             assertThat(out).isEqualTo(tags(77));
-            assertThat(tagStore.endPrefetches(key -> true)).isZero();
+            assertThat(tagStore.endPrefetches(_ -> true)).isZero();
         }
     }
 
