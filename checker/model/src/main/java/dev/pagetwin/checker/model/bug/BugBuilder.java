@@ -102,6 +102,6 @@ record BugBuilder(String id, String category, String preset, Compare compare, St
 
     /** The reference implementation with other architecture hooks. */
     static Reference referenceWithHooks(Supplier<ArchHooks> hooks) {
-        return new Reference("mte", profile -> hooks.get(), Reference.MTE.paths());
+        return new Reference("mte", _ -> hooks.get(), Reference.MTE.paths());
     }
 }

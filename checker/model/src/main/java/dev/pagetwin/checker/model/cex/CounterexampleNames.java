@@ -36,7 +36,7 @@ final class CounterexampleNames {
                 CexPrinter.formatProfile(cex.bounds().profile()),
                 cex.compare().name(),
                 cex.ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
-        Op failingOp = cex.steps().get(cex.steps().size() - 1).op();
+        Op failingOp = cex.steps().getLast().op();
         // The operation may take half of the id's length, and the design gets what is left.
         String operation = CexTextRules.toKebabCase(Ops.kindOf(failingOp).name(), CexLimits.MAX_NAME_LENGTH / 2);
         String suffix = "-" + operation + "-" + digest.substring(0, DIGEST_LENGTH);

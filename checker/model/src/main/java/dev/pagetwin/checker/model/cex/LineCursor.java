@@ -75,7 +75,7 @@ final class LineCursor {
     /** A cursor over rows that were extracted from an email. Appends the empty last row of a complete file. */
     static LineCursor of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
-        rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* charactersCut= */ 0));
+        rows.add(new Row("", found.getLast().number() + 1, /* charactersCut= */ 0));
         return new LineCursor(file, rows, /* invalidByte= */ null);
     }
 

@@ -75,7 +75,7 @@ public final class MimeDecoder {
                 for (String mail : MBOX_SEPARATOR.split(new String(bytes, StandardCharsets.ISO_8859_1))) {
                     readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
                 }
-            } catch (IOException | MimeException e) {
+            } catch (IOException | MimeException _) {
                 throw new CexException(file, 1, 1, "this mail has malformed MIME; cut the counterexample out");
             }
             return needsDecoding ? parts : List.of(plain);

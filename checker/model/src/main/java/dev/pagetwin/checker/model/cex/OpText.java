@@ -51,7 +51,7 @@ public final class OpText {
 
     /** The arguments alone. */
     public static String args(Op op) {
-        return args(op, arg -> true);
+        return args(op, _ -> true);
     }
 
     /** The wanted arguments as {@code name=value}, except those that have their default value. */

@@ -143,7 +143,7 @@ final class BudgetedSearch {
     /** Looks for a new failure with a clear cause, and ignores all other failures. */
     private @Nullable FailingRun extendToFindClearCause() {
         Predicate<FailingRun> isClearAndNew = failure -> hasClearCause(failure) && knownFailures.isNew(failure);
-        Consumer<FailingRun> ignore = failure -> {};
+        Consumer<FailingRun> ignore = _ -> {};
         return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), isClearAndNew, ignore);
     }
 
@@ -173,7 +173,7 @@ final class BudgetedSearch {
     /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
         // "done" and "total" cover only the current call of search.run(), not the whole budget, so they are ignored.
-        return (activity, done, total) -> showProgress(activity);
+        return (activity, _, _) -> showProgress(activity);
     }
 
     private void showProgress(String activity) {

@@ -100,7 +100,7 @@ public final class EarlyFailures {
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
         List<String> lines = new ArrayList<>(List.of(
                 "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "
-                        + OpText.of(run.ops().get(run.ops().size() - 1)),
+                        + OpText.of(run.ops().getLast()),
                 reason));
         TestResult result = FailureResults.resultWithoutFile(cex);
         if (context.tryWrite(() -> CexFiles.write(file, cex))) {

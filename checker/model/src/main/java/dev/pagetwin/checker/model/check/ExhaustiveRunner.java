@@ -79,7 +79,7 @@ final class ExhaustiveRunner {
     Outcome run(String engine, boolean verbose, FailureWriter writer) {
         List<ExplorationResult> rows = searchUpToFirstFailure();
 
-        ExplorationResult lastRow = rows.get(rows.size() - 1);
+        ExplorationResult lastRow = rows.getLast();
         boolean failed = lastRow.failingSteps() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size());
         ExhaustiveSummary summary = new ExhaustiveSummary(check);

@@ -92,7 +92,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
             return new ShrunkFailure(
                     written.withSignature(signature),
                     new CheckReport.Failure(found.preset().name(), fileName, cex));
-        } catch (NotRepeated e) {
+        } catch (NotRepeated _) {
             // The same steps have not failed again, so they cannot be shrunk.
             throw UnshrunkFailure.notRepeated(
                     design, found.preset().bounds(), compare, found.ops(), found.divergence());

@@ -89,7 +89,7 @@ final class SuiteCheck {
     private List<Supplier<List<PlannedRun>>> planPartsInParallel() {
         context.progress().at("planning the suite", 0, PARTS.size());
         return WorkerPool.runNumberedTasks(
-                threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* stopsAt= */ plan -> false);
+                threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* stopsAt= */ _ -> false);
     }
 
     private List<PlannedRun> planUnlessStopped(SuitePart part) {

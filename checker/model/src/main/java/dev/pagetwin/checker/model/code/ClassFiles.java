@@ -28,7 +28,7 @@ public final class ClassFiles {
     public static Path pathOf(URL file) {
         try {
             return Path.of(file.toURI());
-        } catch (URISyntaxException e) {
+        } catch (URISyntaxException _) {
             // The URL has an unescaped character, such as a space, so its path can be used as it is.
             return new File(file.getPath()).toPath();
         }

@@ -113,12 +113,11 @@ public final class Coverage implements RunObserver, Serializable {
         if (countsRaces) {
             races.count(before, Ops.kindOf(op));
         }
-        if (result instanceof Result.Rejected r) {
-            counts.rejected.put(r.reason(), counts.rejected.getOrDefault(r.reason(), 0L) + 1);
-        } else if (result instanceof Result.Failed) {
-            counts.failed++;
-        } else {
-            counts.completed++;
+        switch (result) {
+            case Result.Rejected(var reason) ->
+                counts.rejected.put(reason, counts.rejected.getOrDefault(reason, 0L) + 1);
+            case Result.Failed _ -> counts.failed++;
+            case Result.Ok _, Result.Value _ -> counts.completed++;
         }
     }
 
@@ -182,7 +181,7 @@ public final class Coverage implements RunObserver, Serializable {
     }
 
     private Counts counts(String operation) {
-        return operations.computeIfAbsent(operation, name -> new Counts());
+        return operations.computeIfAbsent(operation, _ -> new Counts());
     }
 
     /** Merges the coverage of another search. */

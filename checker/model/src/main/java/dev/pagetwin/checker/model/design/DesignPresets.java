@@ -91,7 +91,7 @@ public final class DesignPresets {
         for (Preset preset : presets) {
             String reason = design.skipReason(preset.bounds());
             if (reason != null) {
-                byReason.computeIfAbsent(reason, key -> new ArrayList<>()).add(preset.name());
+                byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(preset.name());
             }
         }
         return byReason;

@@ -47,15 +47,15 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
 
     /** Keeps one page's saved tags in memory and spills the rest to a file. */
     public static final Design SPILLED =
-            new StoreDesign("mte-spilled", /* canSaveAtUnmap= */ false, profile -> new MteSpilled());
+            new StoreDesign("mte-spilled", /* canSaveAtUnmap= */ false, _ -> new MteSpilled());
 
     /** Writes tags to swap with the data. */
     public static final Design WITH_DATA =
-            new StoreDesign("mte-with-data", /* canSaveAtUnmap= */ false, profile -> new MteWithData());
+            new StoreDesign("mte-with-data", /* canSaveAtUnmap= */ false, _ -> new MteWithData());
 
     /** If all tags of a page are equal, saves just that one tag, which needs no allocation. */
     public static final Design INLINE =
-            new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, profile -> new MteInline());
+            new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, _ -> new MteInline());
 
     /** The closest profile that this variant supports. */
     @Override

@@ -65,7 +65,7 @@ public final class CounterexampleDrafts {
         try {
             return Minimiser.minimise(
                     bounds, ops, identity, candidate -> Run.of(bounds, design, compare, candidate), budget);
-        } catch (NoFailureToShrink e) {
+        } catch (NoFailureToShrink _) {
             throw design.exceptionForUnrepeatedFailure();
         }
     }

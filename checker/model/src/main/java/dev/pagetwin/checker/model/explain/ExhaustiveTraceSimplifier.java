@@ -139,7 +139,7 @@ public final class ExhaustiveTraceSimplifier {
                     candidate -> Run.of(bounds, design, compare, keepOnly(stepsOfPreset, candidate)),
                     ReplayCost.shrinkBudget(bounds, ops.size()),
                     maxSteps);
-        } catch (NoFailureToShrink e) {
+        } catch (NoFailureToShrink _) {
             throw design.exceptionForUnrepeatedFailure();
         }
     }

@@ -69,7 +69,7 @@ public final class RandomFailureShrinker {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample shrink(Design design, Compare compare, RandomSearch.FailingRun found) {
-        return shrinkAndDescribe(design, compare, found, /* allowed= */ op -> true)
+        return shrinkAndDescribe(design, compare, found, /* allowed= */ _ -> true)
                 .withSource("seed " + seed);
     }
 

@@ -58,7 +58,7 @@ public record ExplorationSettings(
                 !frameNumbersMatter(preset, design) && symmetry,
                 NO_DEPTH_LIMIT,
                 /* maxStates= */ Long.MAX_VALUE,
-                /* wantedFailures= */ divergence -> true,
+                /* wantedFailures= */ _ -> true,
                 /* trustsSpecification= */ false);
     }
 

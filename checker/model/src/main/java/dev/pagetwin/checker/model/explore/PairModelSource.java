@@ -50,7 +50,7 @@ public record PairModelSource(
                 symmetry,
                 depth,
                 maxStates,
-                unused -> true,
+                _ -> true,
                 /* trustsSpecification= */ false);
         String bug = bugId;
         return bug == null ? unbounded : unbounded.withWantedFailures(DesignName.requireSeededBug(bug)::isShownBy);

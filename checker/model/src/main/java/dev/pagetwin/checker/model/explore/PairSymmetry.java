@@ -48,7 +48,7 @@ final class PairSymmetry {
         this.impl = impl;
         this.storedIds = storedIds;
         this.bootDesignWords = kernel.designState().save().length;
-        this.wordsPerSavedTags = 1 + (bounds.granules() + TAGS_PER_WORD - 1) / TAGS_PER_WORD;
+        this.wordsPerSavedTags = 1 + Math.ceilDiv(bounds.granules(), TAGS_PER_WORD);
     }
 
     /**

@@ -88,7 +88,7 @@ final class RaceCounters {
             return;
         }
         Arrays.fill(processesInCall, 0);
-        m.mms().forEach((id, mm) -> {
+        m.mms().forEach((_, mm) -> {
             Call call = mm.call();
             if (call != null) {
                 processesInCall[CALLS.indexOf(call.getClass())]++;

@@ -58,7 +58,7 @@ final class SymmetryTestSteps {
             Op op = actionTable.op(action);
             // guard() returns the reason to reject the operation, or null if the operation is allowed.
             if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
-                byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
+                byKind.computeIfAbsent(actionTable.kind(action), _ -> new ArrayList<>())
                         .add(op);
             }
         }

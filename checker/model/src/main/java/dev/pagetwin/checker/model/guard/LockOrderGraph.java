@@ -53,7 +53,7 @@ final class LockOrderGraph {
      * @return whether such a cycle exists; {@code chain} then holds it
      */
     private boolean extendToCycle(List<Order> chain) {
-        Object wanted = chain.get(chain.size() - 1).next().lock();
+        Object wanted = chain.getLast().next().lock();
         boolean isHeldByFirstTask = chain.size() > 1 && chain.get(0).findHeld(wanted) != null;
         if (isHeldByFirstTask) {
             return true;
@@ -68,7 +68,7 @@ final class LockOrderGraph {
                 if (extendToCycle(chain)) {
                     return true;
                 }
-                chain.remove(chain.size() - 1);
+                chain.removeLast();
             }
         }
         return false;
@@ -91,7 +91,7 @@ final class LockOrderGraph {
      */
     static List<String> describeCycle(List<Order> cycle, Function<LockAcquisition, String> describe) {
         List<String> phrases = new ArrayList<>();
-        Order previous = cycle.get(cycle.size() - 1);
+        Order previous = cycle.getLast();
         for (Order order : cycle) {
             String phrase = describe.apply(order.next());
             // In a cycle from findCycle, each order holds the lock that the previous one waits for, so this is not

@@ -85,7 +85,7 @@ public final class LockOrderWords {
                 boolean isShared = word % 2 == 1;
                 taken.add(new LockAcquisition(locks.apply(lockId), place, isShared));
             }
-            LockAcquisition next = taken.remove(taken.size() - 1);
+            LockAcquisition next = taken.removeLast();
             orders.add(new Order(taken, next));
         }
         rules.restoreOrders(orders);

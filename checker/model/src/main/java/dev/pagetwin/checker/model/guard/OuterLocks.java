@@ -24,7 +24,7 @@ final class OuterLocks {
     void noteAcquisition(Object lock, List<LockAcquisition> held) {
         Set<Object> heldNow = new HashSet<>();
         held.forEach(taken -> heldNow.add(taken.lock()));
-        Set<Object> outer = byInnerLock.computeIfAbsent(lock, newLock -> heldNow);
+        Set<Object> outer = byInnerLock.computeIfAbsent(lock, _ -> heldNow);
         outer.retainAll(heldNow);
     }
 

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.guard;
 
 import java.lang.management.ManagementFactory;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,9 +143,7 @@ public final class Watchdog {
     }
 
     private static List<StackTraceElement> stackOutermostFirst(Thread thread) {
-        List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
-        Collections.reverse(frames);
-        return frames;
+        return List.of(thread.getStackTrace()).reversed();
     }
 
     /** The frames with which both stacks begin. Frames match if they are in the same method, even on other lines. */

@@ -139,14 +139,13 @@ final class RiskFinder {
      * to which a migration entry will be remapped. Null if the content is not in memory.
      */
     private static @Nullable Pfn folioOf(Machine m, @Nullable Pte pte) {
-        Pfn page = null;
-        if (pte instanceof Pte.Present entry) {
-            page = entry.page();
-        } else if (pte instanceof Pte.Swap nonPresent) {
-            page = m.cachedAt(nonPresent.slot());
-        } else if (pte instanceof Pte.Migration moving) {
-            page = m.migrationTarget(moving.page());
-        }
+        Pfn page = switch (pte) {
+            case Pte.Present entry -> entry.page();
+            case Pte.Swap nonPresent -> m.cachedAt(nonPresent.slot());
+            case Pte.Migration moving -> m.migrationTarget(moving.page());
+            case Pte.Zero _ -> null;
+            case null -> null;
+        };
         return page == null || m.free(page) ? null : m.head(page);
     }
 

@@ -61,7 +61,7 @@ public final class RiskReplay {
         }
         Result specResult = twin.result();
         Result implResult = divergence.implResultOrElse(specResult);
-        String lastStep = Ops.kindOf(ops.get(ops.size() - 1)).name();
+        String lastStep = Ops.kindOf(ops.getLast()).name();
         Implementation impl = twin.implementation();
         try {
             // readState() takes from its argument the details that only the specification records.
@@ -73,7 +73,7 @@ public final class RiskReplay {
             // Two failures count as the same result, even with different errnos.
             boolean bothFailed = implResult instanceof Result.Failed && specResult instanceof Result.Failed;
             boolean sameResult = implResult.equals(specResult) || bothFailed;
-            Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
+            Machine beforeLastStep = statesBeforeSteps.getLast();
             // The accounting is the implementation's reference counts and leaked tags.
             Harm risk = RiskFinder.findRisk(
                     beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), userStores, sameResult);

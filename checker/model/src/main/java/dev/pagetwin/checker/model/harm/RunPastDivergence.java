@@ -159,7 +159,7 @@ public final class RunPastDivergence {
     public @Nullable Op chooseStep(Function<Machine, Op> choice) {
         try {
             return choice.apply(machine);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException _) {
             return null;
         }
     }

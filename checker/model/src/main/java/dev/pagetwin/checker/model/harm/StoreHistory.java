@@ -70,18 +70,17 @@ public final class StoreHistory {
         }
         // Stg, TagRange and TagHeap each set tags within one page. The Bulk steps work on a range of pages.
         Op op = Raced.withoutRace(step);
-        if (op instanceof Store store) {
-            writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
-        } else if (op instanceof Bulk.Populate range) {
-            writes.add(new Write(Kind.DATA, range.mm(), range.va(), range.len(), range.data()));
-        } else if (op instanceof Stg stg) {
-            writes.add(new Write(Kind.TAGS, stg.mm(), stg.va(), ONE_PAGE, stg.tag()));
-        } else if (op instanceof TagRange granules) {
-            writes.add(new Write(Kind.TAGS, granules.mm(), granules.va(), ONE_PAGE, granules.tag()));
-        } else if (op instanceof TagHeap heap) {
-            writes.add(new Write(Kind.TAGS, heap.mm(), heap.va(), ONE_PAGE, heap.tag()));
-        } else if (op instanceof Bulk.SetTags range) {
-            writes.add(new Write(Kind.TAGS, range.mm(), range.va(), range.len(), range.tag()));
+        switch (op) {
+            case Store store -> writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
+            case Bulk.Populate range ->
+                writes.add(new Write(Kind.DATA, range.mm(), range.va(), range.len(), range.data()));
+            case Stg stg -> writes.add(new Write(Kind.TAGS, stg.mm(), stg.va(), ONE_PAGE, stg.tag()));
+            case TagRange granules ->
+                writes.add(new Write(Kind.TAGS, granules.mm(), granules.va(), ONE_PAGE, granules.tag()));
+            case TagHeap heap -> writes.add(new Write(Kind.TAGS, heap.mm(), heap.va(), ONE_PAGE, heap.tag()));
+            case Bulk.SetTags range ->
+                writes.add(new Write(Kind.TAGS, range.mm(), range.va(), range.len(), range.tag()));
+            default -> {}
         }
     }
 
@@ -107,7 +106,7 @@ public final class StoreHistory {
      * at any address, so every store counts.
      */
     boolean hasAnyoneStoredPartOf(Set<Kind> kinds, Content expected) {
-        return containsPartOf(kinds, expected, write -> true);
+        return containsPartOf(kinds, expected, _ -> true);
     }
 
     private boolean containsPartOf(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {

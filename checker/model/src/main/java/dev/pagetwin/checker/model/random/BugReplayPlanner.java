@@ -40,7 +40,7 @@ final class BugReplayPlanner {
         MmId survivor = run.machine().alive(first) ? first : null;
         // The steps begin in process 0, so the cleanup must keep that process if it is still alive.
         Cleanup.withoutRandomChoices(run).appendWithSurvivor(survivor);
-        run.withRaces((op, before) -> withFirstTrylockFailing(op));
+        run.withRaces((op, _) -> withFirstTrylockFailing(op));
         ops.forEach(run::takeIfEnabled);
     }
 

@@ -46,7 +46,7 @@ public final class RandomSearch {
     /** The totals so far, as the rows of a report, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
 
-    private Consumer<FailingRun> onUnwanted = failure -> {};
+    private Consumer<FailingRun> onUnwanted = _ -> {};
 
     /** The number of runs so far, which is also the number of the next run. */
     private long runs;
@@ -90,7 +90,7 @@ public final class RandomSearch {
 
     /** Returns the first failing run, or null at the limit. Call again to continue. */
     public @Nullable FailingRun run(long seed, Limit limit, Progress progress) {
-        return run(seed, limit, progress, found -> true);
+        return run(seed, limit, progress, _ -> true);
     }
 
     /**

@@ -34,7 +34,7 @@ public final class ShorterFailure {
                     shortest = found;
                     stepLimit = found.ops().size() - 1;
                 }
-            } catch (BadInput | Unsupported e) {
+            } catch (BadInput | Unsupported _) {
                 // The design cannot be judged on this machine. That must not cost the user the failure that is known.
                 stepsDone += cutOff;
             }

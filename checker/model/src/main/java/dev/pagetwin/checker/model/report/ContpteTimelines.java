@@ -36,7 +36,7 @@ final class ContpteTimelines {
             for (int first = 0; first < bounds.vas(); first += ptesPerBlock) {
                 List<Va> block = addresses.subList(first, Math.min(bounds.vas(), first + ptesPerBlock));
                 Va start = block.get(0);
-                Va end = block.get(block.size() - 1);
+                Va end = block.getLast();
                 blocks.put(
                         TimelineKind.CONTPTE.key(range(mm, start, end) + " contpte", start, end),
                         describeContBits(snapshot, mm, block));

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,8 +86,7 @@ final class DesignEvidence {
                 calls.add(new HookCall(call, "at teardown", /* isBeforeFailure= */ false));
             }
         }
-        Collections.reverse(calls);
-        return calls;
+        return calls.reversed();
     }
 
     /** The lines for the report. There are none if no write of the design has to do with the failure. */

@@ -140,7 +140,7 @@ public record ExploreReport(
 
     /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
     private String describeFailure() {
-        ExplorationResult failed = searches.get(searches.size() - 1);
+        ExplorationResult failed = searches.getLast();
         String preset = failed.settings().preset().name();
         String seeFile = cexFileName == null ? "" : "; see " + cexFileName;
         if (counterexample != null) {

@@ -98,7 +98,7 @@ public final class FailureAdvice {
 
     /** The class of the failing operation. If a {@link Raced} wraps the operation, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
-        Op last = cex.ops().get(cex.ops().size() - 1);
+        Op last = cex.ops().getLast();
         return Raced.withoutRace(last).getClass();
     }
 

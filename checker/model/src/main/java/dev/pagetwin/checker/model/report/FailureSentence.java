@@ -38,7 +38,7 @@ public final class FailureSentence {
     private FailureSentence(Counterexample cex) {
         this.cex = cex;
         this.failure = cex.divergence();
-        this.failingStep = cex.steps().get(cex.steps().size() - 1);
+        this.failingStep = cex.steps().getLast();
         for (Counterexample.Step step : cex.steps()) {
             stores.add(step.op(), step.result());
         }
@@ -101,19 +101,18 @@ public final class FailureSentence {
     // ---- case 2: the counterexample records an effect that the program can see
 
     private String describeEffect(Counterexample.Impact effect) {
-        Harm harm = effect.harm();
-        if (harm instanceof Harm.LeakedTags leak) {
-            return describeLeak(leak);
-        }
-        if (harm instanceof Harm.Event event) {
+        return switch (effect.harm()) {
+            case Harm.LeakedTags leak -> describeLeak(leak);
             // For example: "the page of " + "process A" + " at v0 is wrongly marked clean".
-            return event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
-        }
-        Harm.WrongRead read = (Harm.WrongRead) harm;
-        // The page's contents are recorded only for the moment of the failure. Further steps might change them.
-        boolean needsFurtherSteps = !effect.steps().isEmpty();
-        WrongValue value = needsFurtherSteps ? null : wrongValueInPage(read);
-        return value != null ? value.sentence() : "process " + read.words();
+            case Harm.Event event ->
+                event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
+            case Harm.WrongRead read -> {
+                // The page's contents are recorded only for the moment of the failure. Further steps might change them.
+                boolean needsFurtherSteps = !effect.steps().isEmpty();
+                WrongValue value = needsFurtherSteps ? null : wrongValueInPage(read);
+                yield value != null ? value.sentence() : "process " + read.words();
+            }
+        };
     }
 
     /** The design says what has leaked: one of its fields such as {@code saved[3]}, a block, or anything else. */

@@ -202,11 +202,11 @@ public final class HookText {
 
     /** Appends the text to the last line, or to a new line if there is no room. */
     private static void appendAtRightMargin(List<String> lines, String text) {
-        int widthNeeded = lines.get(lines.size() - 1).length() + INDENT.length() + text.length();
+        int widthNeeded = lines.getLast().length() + INDENT.length() + text.length();
         if (widthNeeded > Wrap.WIDTH) {
             lines.add("");
         }
-        String last = lines.remove(lines.size() - 1);
+        String last = lines.removeLast();
         int padding = Math.max(0, Wrap.WIDTH - last.length() - text.length());
         lines.add(last + " ".repeat(padding) + text);
     }
@@ -292,7 +292,7 @@ public final class HookText {
             Map<List<String>, List<Integer>> roundsByCallSites = new HashMap<>();
             for (int i = 0; i < calls.size(); i++) {
                 roundsByCallSites
-                        .computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>())
+                        .computeIfAbsent(callSites(calls.get(i)), _ -> new ArrayList<>())
                         .add(i);
             }
             return new ArrayList<>(roundsByCallSites.values());

@@ -102,28 +102,20 @@ public final class Itf {
      * Converts a value of the specification to ITF's types. Null and a member of a sealed interface become variants.
      */
     private static Object toItf(@Nullable Object value) {
-        if (value == null) {
-            return new Variant("Absent", Map.of());
-        }
-        if (value instanceof Boolean flag) {
-            return flag;
-        }
-        if (value instanceof Integer number) {
-            return Map.of("#bigint", number.toString());
-        }
-        if (value instanceof IdMap<?, ?> map) {
-            List<List<Object>> pairs = new ArrayList<>();
-            map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), toItf(entry))));
-            return Map.of("#map", pairs);
-        }
-        if (value instanceof Collection<?> collection) {
-            return collection.stream().map(Itf::toItf).toList();
-        }
-        // An id is a record too, but is written as its name, such as "p0".
-        if (value instanceof Record record && !(value instanceof Id)) {
-            return recordToItf(record);
-        }
-        return ValueText.text(value);
+        return switch (value) {
+            case null -> new Variant("Absent", Map.of());
+            case Boolean flag -> flag;
+            case Integer number -> Map.of("#bigint", number.toString());
+            case IdMap<?, ?> map -> {
+                List<List<Object>> pairs = new ArrayList<>();
+                map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), toItf(entry))));
+                yield Map.of("#map", pairs);
+            }
+            case Collection<?> collection -> collection.stream().map(Itf::toItf).toList();
+            // An id is a record too, but is written as its name, such as "p0".
+            case Record record when !(value instanceof Id) -> recordToItf(record);
+            default -> ValueText.text(value);
+        };
     }
 
     private static Object recordToItf(Record record) {

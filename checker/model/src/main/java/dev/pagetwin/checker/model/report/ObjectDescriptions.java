@@ -187,21 +187,18 @@ final class ObjectDescriptions {
     }
 
     private static String pteText(@Nullable Pte pte) {
-        if (pte instanceof Pte.Present present) {
-            String flags = (present.tagged() ? " tagged" : "") + (present.dirty() ? " dirty" : "");
-            return "-> " + present.page() + " " + ValueText.text(present.prot()) + flags + ageText(present.age());
-        }
-        if (pte instanceof Pte.Zero zero) {
-            return "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
-        }
-        if (pte instanceof Pte.Migration migration) {
-            return "-> " + migration.page() + " migrating" + migrationAccessText(migration)
-                    + (migration.dirty() ? " dirty" : "");
-        }
-        if (pte instanceof Pte.Swap swapped) {
-            return "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");
-        }
-        return "no PTE";
+        return switch (pte) {
+            case Pte.Present present -> {
+                String flags = (present.tagged() ? " tagged" : "") + (present.dirty() ? " dirty" : "");
+                yield "-> " + present.page() + " " + ValueText.text(present.prot()) + flags + ageText(present.age());
+            }
+            case Pte.Zero zero -> "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
+            case Pte.Migration migration ->
+                "-> " + migration.page() + " migrating" + migrationAccessText(migration)
+                        + (migration.dirty() ? " dirty" : "");
+            case Pte.Swap swapped -> "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");
+            case null -> "no PTE";
+        };
     }
 
     /** The permissions of the PTE that a migration entry has replaced. */

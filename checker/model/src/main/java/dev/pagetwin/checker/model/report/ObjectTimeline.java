@@ -25,7 +25,7 @@ public record ObjectTimeline(TimelineKind kind, String name, List<String> symbol
 
     /** The number of the last step that has changed the object. */
     int lastChangedAt() {
-        return changes.get(changes.size() - 1).step();
+        return changes.getLast().step();
     }
 
     /** A timeline with only the changes in these steps. Empty if none of the steps has changed the object. */

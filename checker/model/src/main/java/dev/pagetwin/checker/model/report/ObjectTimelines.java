@@ -215,7 +215,7 @@ public final class ObjectTimelines {
                 latest.put(object, after);
                 if (before != null && !before.equals(after)) {
                     changesByObject
-                            .computeIfAbsent(object, key -> new ArrayList<>())
+                            .computeIfAbsent(object, _ -> new ArrayList<>())
                             .add(new Change(step, before, after));
                 }
                 if (after.stream().anyMatch(attribute -> attribute.impl() != null)) {

@@ -70,7 +70,7 @@ public final class ScopeSummary {
 
     /** Adds an item, which starts on a line of its own. */
     public ScopeSummary add(Heading heading, String item) {
-        items.computeIfAbsent(heading, key -> new ArrayList<>()).add(item);
+        items.computeIfAbsent(heading, _ -> new ArrayList<>()).add(item);
         return this;
     }
 

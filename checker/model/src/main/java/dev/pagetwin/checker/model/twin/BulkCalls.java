@@ -31,48 +31,49 @@ final class BulkCalls {
         // Start a new count of loop iterations, so that an endless loop in this call is noticed.
         HangDetector.resetBudget(kernel.geometry());
         var bulk = kernel.bulk();
-        if (step instanceof Bulk.Fork call) {
-            return bulk.fork(call.mm().index(), call.child().index());
-        } else if (step instanceof Bulk.Exit call) {
-            return bulk.exit(call.mm().index());
-        } else if (step instanceof Bulk.Munmap call) {
-            return bulk.munmap(call.mm().index(), call.va().index(), call.len());
-        } else if (step instanceof Bulk.Mprotect call) {
-            return bulk.mprotect(call.mm().index(), call.va().index(), call.len(), call.prot(), call.mte());
-        } else if (step instanceof Bulk.Mremap call) {
-            int newAddressOrNone = Binding.index(call.to());
-            return bulk.mremap(call.mm().index(), call.va().index(), call.len(), call.size(), newAddressOrNone);
-        } else if (step instanceof Bulk.Populate call) {
-            return bulk.populate(
-                    call.mm().index(),
-                    call.va().index(),
-                    call.len(),
-                    call.page().index(),
-                    call.data());
-        } else if (step instanceof Bulk.SetTags call) {
-            List<byte[]> tags = IntStream.range(0, call.len())
-                    .mapToObj(page -> call.tagsOf(page, kernel.geometry().granules()))
-                    .toList();
-            return bulk.setTags(
-                    call.mm().index(), call.va().index(), call.len(), (page, granule) -> tags.get(page)[granule]);
-        } else if (step instanceof Bulk.SwapOut call) {
-            return bulk.swapOut(
-                    call.mm().index(),
-                    call.va().index(),
-                    call.len(),
-                    call.slot().index());
-        } else if (step instanceof Bulk.SwapIn call) {
-            return bulk.swapIn(
-                    call.mm().index(),
-                    call.va().index(),
-                    call.len(),
-                    call.page().index());
-        } else if (step instanceof Bulk.Swapoff call) {
-            return bulk.swapoff(call.device().index(), call.page().index());
-        }
-        // The only remaining kind is the step that tests snapshots.
-        testSnapshots();
-        return ResultCode.OK;
+        return switch (step) {
+            case Bulk.Fork call -> bulk.fork(call.mm().index(), call.child().index());
+            case Bulk.Exit call -> bulk.exit(call.mm().index());
+            case Bulk.Munmap call -> bulk.munmap(call.mm().index(), call.va().index(), call.len());
+            case Bulk.Mprotect call ->
+                bulk.mprotect(call.mm().index(), call.va().index(), call.len(), call.prot(), call.mte());
+            case Bulk.Mremap call -> {
+                int newAddressOrNone = Binding.index(call.to());
+                yield bulk.mremap(call.mm().index(), call.va().index(), call.len(), call.size(), newAddressOrNone);
+            }
+            case Bulk.Populate call ->
+                bulk.populate(
+                        call.mm().index(),
+                        call.va().index(),
+                        call.len(),
+                        call.page().index(),
+                        call.data());
+            case Bulk.SetTags call -> {
+                List<byte[]> tags = IntStream.range(0, call.len())
+                        .mapToObj(page -> call.tagsOf(page, kernel.geometry().granules()))
+                        .toList();
+                yield bulk.setTags(
+                        call.mm().index(), call.va().index(), call.len(), (page, granule) -> tags.get(page)[granule]);
+            }
+            case Bulk.SwapOut call ->
+                bulk.swapOut(
+                        call.mm().index(),
+                        call.va().index(),
+                        call.len(),
+                        call.slot().index());
+            case Bulk.SwapIn call ->
+                bulk.swapIn(
+                        call.mm().index(),
+                        call.va().index(),
+                        call.len(),
+                        call.page().index());
+            case Bulk.Swapoff call ->
+                bulk.swapoff(call.device().index(), call.page().index());
+            case Bulk.Snapshot _ -> {
+                testSnapshots();
+                yield ResultCode.OK;
+            }
+        };
     }
 
     /**

@@ -38,28 +38,28 @@ public final class LiveRun {
     // ---- the settings
 
     /** Accepts the operations that the user allows. The user may restrict a run to some kinds of operation. */
-    private Predicate<Op> restriction = op -> true;
+    private Predicate<Op> restriction = _ -> true;
 
     /** The number of steps at which the run is over. */
     private long maxSteps = Long.MAX_VALUE;
 
     /** Is called after each step that passes its checks. */
-    private Consumer<Op> afterEachStep = op -> {};
+    private Consumer<Op> afterEachStep = _ -> {};
 
     /** See {@link #withRaces}. */
-    private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
+    private BiFunction<Op, Machine, Op> raceAdder = (op, _) -> op;
 
     /** The step that {@link #insertingNoOpStep} inserts; null if no step is inserted. */
     private @Nullable Op noOpStep;
 
     /** Gets the number of steps so far, and says whether to insert the {@link #noOpStep} now. */
-    private IntPredicate isNoOpStepDue = stepsSoFar -> false;
+    private IntPredicate isNoOpStepDue = _ -> false;
 
     /** See {@link #skippingInvariantsWhileEqual}. Always true on a large machine. */
     private boolean skipsInvariantsWhileEqual;
 
     /** Accepts the numbers of the steps after which the whole states are compared. */
-    private IntPredicate comparesAtStep = number -> true;
+    private IntPredicate comparesAtStep = _ -> true;
 
     // ---- what has happened
 

@@ -104,7 +104,7 @@ public final class Oracle {
 
     /** The names of the step invariants that a step violates. */
     public List<String> brokenStepInvariants(TakenStep step) {
-        return brokenStepInvariants(step, invariant -> {});
+        return brokenStepInvariants(step, _ -> {});
     }
 
     /**

@@ -9,7 +9,7 @@ import dev.pagetwin.spec.op.Op;
 /** Is told what happens in the run of a {@link Twin}, so that it can measure coverage. */
 public interface RunObserver {
     /** Ignores all events. */
-    RunObserver NONE = (before, op, result) -> {};
+    RunObserver NONE = (_, _, _) -> {};
 
     /** The specification took a step from this state, or rejected it. */
     void onStep(Machine before, Op op, Result result);

@@ -149,7 +149,7 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
 
     /** The innermost part, which is the field that differs. */
     public Part last() {
-        return parts.get(parts.size() - 1);
+        return parts.getLast();
     }
 
     /** The letter of the process if the path leads into an address space, else null. */

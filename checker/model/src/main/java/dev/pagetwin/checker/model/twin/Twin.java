@@ -132,7 +132,7 @@ public final class Twin {
 
     /** The specification's result of the last step. */
     public Result result() {
-        return results.isEmpty() ? Result.OK : results.get(results.size() - 1);
+        return results.isEmpty() ? Result.OK : results.getLast();
     }
 
     /** A live view of the steps so far. */

@@ -191,7 +191,7 @@ final class Samples {
 
     private List<String> broken() {
         List<String> broken = new ArrayList<>(List.of(PROPERTIES));
-        broken.removeIf(p -> random.nextBoolean());
+        broken.removeIf(_ -> random.nextBoolean());
         return broken;
     }
 

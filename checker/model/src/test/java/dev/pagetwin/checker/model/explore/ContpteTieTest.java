@@ -40,7 +40,7 @@ class ContpteTieTest {
 
     @Test
     void eachPresetWithContpteIsCovered() throws IOException {
-        assertThat(TieSearches.presets(row -> row.bounds().contains("cont="), preset -> true))
+        assertThat(TieSearches.presets(row -> row.bounds().contains("cont="), _ -> true))
                 .isNotEmpty()
                 .allMatch(ContpteTieModel::covers);
     }
@@ -70,7 +70,7 @@ class ContpteTieTest {
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresets() throws IOException {
-        TieSearches.assertExplains(TieSearches.presets(row -> true, ContpteTieModel::covers), ContpteTieTest::tie);
+        TieSearches.assertExplains(TieSearches.presets(_ -> true, ContpteTieModel::covers), ContpteTieTest::tie);
     }
 
     @ParameterizedTest

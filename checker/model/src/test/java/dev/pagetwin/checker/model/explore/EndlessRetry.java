@@ -27,7 +27,7 @@ public final class EndlessRetry {
                 retries = saved[0];
             }
         }
-        Design design = new Reference("mte", profile -> new Counting(), Reference.MTE.paths())
+        Design design = new Reference("mte", _ -> new Counting(), Reference.MTE.paths())
                 .with(Zap.class, k -> new Zap(k) {
                     @Override
                     public long zap(int mm) {

@@ -83,7 +83,7 @@ class LivenessTest {
     }
 
     private static Design hooks(Supplier<ArchHooks> hooks) {
-        return new Reference("mte", profile -> hooks.get(), Reference.MTE.paths());
+        return new Reference("mte", _ -> hooks.get(), Reference.MTE.paths());
     }
 
     @Test

@@ -39,19 +39,14 @@ record Renamer(int[] mms, int[] pages, int[] slots) {
     }
 
     private @Nullable Object renamed(@Nullable Object value) {
-        if (value instanceof MmId id) {
-            return MmId.of(mms[id.index()]);
-        }
-        if (value instanceof Pfn id) {
-            return Pfn.of(pages[id.index()]);
-        }
-        if (value instanceof SlotId id) {
-            return SlotId.of(slots[id.index()]);
-        }
-        if (value instanceof IdMap<?, ?> map) {
-            return map(map);
-        }
-        return value instanceof Record record && !(value instanceof Bounds) ? record(record) : value;
+        return switch (value) {
+            case MmId id -> MmId.of(mms[id.index()]);
+            case Pfn id -> Pfn.of(pages[id.index()]);
+            case SlotId id -> SlotId.of(slots[id.index()]);
+            case IdMap<?, ?> map -> map(map);
+            case Record record when !(record instanceof Bounds) -> record(record);
+            case null, default -> value;
+        };
     }
 
     private <K extends Id, V> IdMap<K, V> map(IdMap<K, V> map) {

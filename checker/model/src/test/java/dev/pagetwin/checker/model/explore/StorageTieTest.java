@@ -43,6 +43,6 @@ class StorageTieTest {
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresets() throws IOException {
-        TieSearches.assertExplains(TieSearches.presets(row -> true, StorageTieModel::covers), StorageTieModel::new);
+        TieSearches.assertExplains(TieSearches.presets(_ -> true, StorageTieModel::covers), StorageTieModel::new);
     }
 }

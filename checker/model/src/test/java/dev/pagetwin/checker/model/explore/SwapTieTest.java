@@ -79,7 +79,7 @@ class SwapTieTest {
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresetsAndTheTableAllowsNothingElse() throws IOException {
-        Map<String, Long> taken = assertRefines(TieSearches.presets(row -> true, SwapTable::covers));
+        Map<String, Long> taken = assertRefines(TieSearches.presets(_ -> true, SwapTable::covers));
         assertThat(taken.keySet())
                 .filteredOn(sequence -> taken.get(sequence) == 0)
                 .containsExactly("swapoff.interrupt []");

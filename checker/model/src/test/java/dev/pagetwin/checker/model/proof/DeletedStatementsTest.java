@@ -71,8 +71,7 @@ public class DeletedStatementsTest {
         Map<DeletionResult, List<Long>> lines = new EnumMap<>(DeletionResult.class);
         for (int index = 0; index < deletions.size(); index += stride) {
             StatementDeletion deletion = deletions.get(index);
-            lines.computeIfAbsent(judge(core, deletion), result -> new ArrayList<>())
-                    .add(deletion.line());
+            lines.computeIfAbsent(judge(core, deletion), _ -> new ArrayList<>()).add(deletion.line());
         }
         lines.forEach((result, numbers) ->
                 System.out.printf("%s: %d deletions %s, at lines %s%n", core, numbers.size(), result, numbers));

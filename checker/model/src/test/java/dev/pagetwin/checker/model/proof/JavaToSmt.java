@@ -9,6 +9,7 @@ import com.sun.source.tree.BinaryTree;
 import com.sun.source.tree.BindingPatternTree;
 import com.sun.source.tree.BlockTree;
 import com.sun.source.tree.ConditionalExpressionTree;
+import com.sun.source.tree.EmptyStatementTree;
 import com.sun.source.tree.EnhancedForLoopTree;
 import com.sun.source.tree.ExpressionStatementTree;
 import com.sun.source.tree.ExpressionTree;
@@ -142,20 +143,17 @@ final class JavaToSmt {
 
     private void execute(StatementTree tree) {
         try {
-            if (tree instanceof BlockTree block) {
-                block.getStatements().forEach(this::execute);
-            } else if (tree instanceof ExpressionStatementTree statement) {
-                evaluate(statement.getExpression());
-            } else if (tree instanceof VariableTree variable && variable.getInitializer() != null) {
-                bind(source.elementOf(variable), evaluate(variable.getInitializer()));
-            } else if (tree instanceof ReturnTree statement) {
-                executeReturn(statement);
-            } else if (tree instanceof IfTree branch) {
-                executeIf(branch);
-            } else if (tree instanceof EnhancedForLoopTree loop) {
-                executeLoop(loop);
-            } else if (tree.getKind() != Tree.Kind.EMPTY_STATEMENT) {
-                throw new UnsupportedJava("a statement of the kind " + tree.getKind());
+            switch (tree) {
+                case BlockTree block -> block.getStatements().forEach(this::execute);
+                case ExpressionStatementTree statement -> evaluate(statement.getExpression());
+                case VariableTree variable
+                when variable.getInitializer() != null ->
+                    bind(source.elementOf(variable), evaluate(variable.getInitializer()));
+                case ReturnTree statement -> executeReturn(statement);
+                case IfTree branch -> executeIf(branch);
+                case EnhancedForLoopTree loop -> executeLoop(loop);
+                case EmptyStatementTree _ -> {}
+                default -> throw new UnsupportedJava("a statement of the kind " + tree.getKind());
             }
         } catch (UnsupportedJava refusal) {
             throw refusal.at(source.locationOf(tree));

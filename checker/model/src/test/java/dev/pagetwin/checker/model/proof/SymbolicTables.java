@@ -74,7 +74,7 @@ final class SymbolicTables {
 
     void empty(String table) {
         Contents old = tables.get(table);
-        tables.put(table, old.with(key -> Smt.FALSE, old.get()));
+        tables.put(table, old.with(_ -> Smt.FALSE, old.get()));
     }
 
     /** Runs code that may not change a table. */

@@ -38,7 +38,7 @@ class FastComparisonTest {
 
     private static void assertSameCounts(Preset preset) {
         ReferenceCounts counted = new ReferenceCounts(preset.bounds());
-        Generator generator = GENERATORS.computeIfAbsent(preset.name(), name -> new Generator(preset));
+        Generator generator = GENERATORS.computeIfAbsent(preset.name(), _ -> new Generator(preset));
         for (int seed = 0; seed < 4; seed++) {
             Machine m = Machine.boot(preset.bounds());
             Generator.RandomRun randomRun = generator.randomRun(seed);
@@ -56,7 +56,7 @@ class FastComparisonTest {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
-                    Generator generator = GENERATORS.computeIfAbsent(preset.name(), name -> new Generator(preset));
+                    Generator generator = GENERATORS.computeIfAbsent(preset.name(), _ -> new Generator(preset));
                     Bounds bounds = preset.bounds();
                     Kernel kernel = bug.design().boot(preset.bounds());
                     Abstraction abstraction = new Abstraction(kernel.view(), bounds);
@@ -67,7 +67,7 @@ class FastComparisonTest {
                         Op op = randomRun.next(last.getLast());
                         try {
                             Binding.forOperation(op).callWithHangDetection(kernel, op);
-                        } catch (RuntimeException e) {
+                        } catch (RuntimeException _) {
                             return; // A buggy kernel may also throw.
                         }
                         last.add(op.apply(last.getLast()).machine());

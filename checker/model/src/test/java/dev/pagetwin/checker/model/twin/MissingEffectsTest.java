@@ -47,7 +47,7 @@ class MissingEffectsTest {
 
     /** These events change nothing in the kernel, so to hide one is to delete its call. */
     private static void omit(Implementation impl, String caller, String event) {
-        InvocationHandler filter = (proxy, method, arguments) ->
+        InvocationHandler filter = (_, method, arguments) ->
                 method.getName().equals(event) && isCalledBy(caller) ? null : method.invoke(impl.eventLog(), arguments);
         impl.kernel().setListener((HardwareListener) Proxy.newProxyInstance(
                 HardwareListener.class.getClassLoader(), new Class<?>[] {HardwareListener.class}, filter));

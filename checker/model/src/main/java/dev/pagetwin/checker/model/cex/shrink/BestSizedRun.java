@@ -136,7 +136,7 @@ final class BestSizedRun {
         try {
             Run run = Run.of(candidate.bounds(), design, compare, ops, uncomparedSteps);
             return hasWantedFailure(candidate.bounds(), run) ? run : null;
-        } catch (BadInput e) {
+        } catch (BadInput _) {
             // The implementation does not boot at this size, so the failure cannot be shown there.
             return null;
         }

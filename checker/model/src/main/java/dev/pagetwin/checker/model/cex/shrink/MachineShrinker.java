@@ -97,7 +97,7 @@ final class MachineShrinker {
     private @Nullable Bounds boundsWith(MachineDimension dimension, int value) {
         try {
             return dimension.resize().apply(best.bounds(), value);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return null;
         }
     }

@@ -96,7 +96,7 @@ final class RareCalls {
         List<Integer> rareCall = stepsOfSameCall(rareStep, ops);
         List<Op> otherSteps = withoutStepsAt(rareCall, ops);
         int firstPosition = rareCall.get(0);
-        int lastStep = rareCall.get(rareCall.size() - 1);
+        int lastStep = rareCall.getLast();
         int otherStepsInsideCall = lastStep - firstPosition + 1 - rareCall.size();
         for (int position = firstPosition + otherStepsInsideCall; position >= firstPosition; position--) {
             Machine machine = stateAfter(otherSteps.subList(0, position));

@@ -53,7 +53,7 @@ final class RenumberingPasses {
             }
         }
         return ops.stream()
-                .map(op -> StepEdits.mapArguments(op, (arg, old) -> newValue(newIds, old)))
+                .map(op -> StepEdits.mapArguments(op, (_, old) -> newValue(newIds, old)))
                 .toList();
     }
 
@@ -63,22 +63,14 @@ final class RenumberingPasses {
 
     /** The id of the same type with this number. */
     static Id withIndex(Id id, int index) {
-        if (id instanceof MmId) {
-            return MmId.of(index);
-        }
-        if (id instanceof Va) {
-            return Va.of(index);
-        }
-        if (id instanceof SwapDeviceId) {
-            return SwapDeviceId.of(index);
-        }
-        if (id instanceof Offset) {
-            return Offset.of(index);
-        }
-        if (id instanceof Pfn) {
-            return Pfn.of(index);
-        }
-        return SlotId.of(index);
+        return switch (id) {
+            case MmId _ -> MmId.of(index);
+            case Va _ -> Va.of(index);
+            case SwapDeviceId _ -> SwapDeviceId.of(index);
+            case Offset _ -> Offset.of(index);
+            case Pfn _ -> Pfn.of(index);
+            default -> SlotId.of(index);
+        };
     }
 
     /** Merges or exchanges two ids throughout the run. */

@@ -145,7 +145,7 @@ public final class SizeShrinker {
         try {
             return Minimiser.minimise(
                     bounds, best.ops(), wantedFailure, ops -> runForMinimiser(bounds, ops), minimiserBudget);
-        } catch (NoFailureToShrink e) {
+        } catch (NoFailureToShrink _) {
             // These steps have failed before, and now they do not. The design knows how to report that.
             throw design.exceptionForUnrepeatedFailure();
         }

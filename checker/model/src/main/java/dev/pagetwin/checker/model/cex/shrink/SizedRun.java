@@ -81,7 +81,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     private SizedRun renumbered(Class<? extends Id> type, IntUnaryOperator newIndex) {
         List<Op> renumbered = new ArrayList<>();
         for (Op op : ops) {
-            renumbered.add(StepEdits.mapArguments(op, (arg, old) -> {
+            renumbered.add(StepEdits.mapArguments(op, (_, old) -> {
                 if (old instanceof Id id && type.isInstance(id)) {
                     return RenumberingPasses.withIndex(id, newIndex.applyAsInt(id.index()));
                 }

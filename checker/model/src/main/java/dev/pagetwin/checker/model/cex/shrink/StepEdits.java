@@ -64,14 +64,14 @@ final class StepEdits {
     /** Replaces one id with another throughout the list. */
     static List<Op> withIdReplaced(List<Op> ops, Id from, Id to) {
         return ops.stream()
-                .map(op -> mapArguments(op, (arg, old) -> from.equals(old) ? to : old))
+                .map(op -> mapArguments(op, (_, old) -> from.equals(old) ? to : old))
                 .toList();
     }
 
     /** The list with two ids exchanged. */
     static List<Op> withIdsExchanged(List<Op> ops, Id first, Id second) {
         return ops.stream()
-                .map(op -> mapArguments(op, (arg, old) -> {
+                .map(op -> mapArguments(op, (_, old) -> {
                     if (first.equals(old)) {
                         return second;
                     }

@@ -53,7 +53,7 @@ final class StepGroupings {
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 if (arg.of(op) instanceof Va va) {
                     int nextGroup = groupOfAddress.size() + 1;
-                    group = groupOfAddress.computeIfAbsent(va, key -> nextGroup);
+                    group = groupOfAddress.computeIfAbsent(va, _ -> nextGroup);
                 }
             }
             // A new VMA or process may serve many addresses. Dropping one address must not drop it.
@@ -110,7 +110,7 @@ final class StepGroupings {
 
     /** Ends a group whenever no call is in progress. Dropping only a part of a call would leave a lock held. */
     static int[] byCall(SizedRun run) {
-        return splitWhere(run, (before, after) -> !hasCallInProgress(after));
+        return splitWhere(run, (_, after) -> !hasCallInProgress(after));
     }
 
     private static boolean hasCallInProgress(Machine machine) {

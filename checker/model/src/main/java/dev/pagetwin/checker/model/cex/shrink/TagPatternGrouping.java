@@ -61,7 +61,7 @@ final class TagPatternGrouping {
         for (int i = 0; i < addressOfStep.length; i++) {
             Op op = Raced.withoutRace(run.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
-                Op atAddressZero = StepEdits.mapArguments(op, (arg, old) -> old instanceof Va ? Va.of(0) : old);
+                Op atAddressZero = StepEdits.mapArguments(op, (_, old) -> old instanceof Va ? Va.of(0) : old);
                 patterns.get(addressOfStep[i]).stores().add(atAddressZero);
             }
         }

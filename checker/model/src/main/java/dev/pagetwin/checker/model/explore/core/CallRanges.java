@@ -27,31 +27,24 @@ final class CallRanges {
             return true;
         }
         Va va = address.va();
-        // munmap, exit or MADV_DONTNEED clears only the PTEs of its range.
-        if (call instanceof Call.Zapping zap) {
-            return va.isBetween(zap.first(), zap.last());
-        }
-        // A fork copies PTEs only to its own child.
-        if (call instanceof Call.Forking fork) {
-            return !step.name().equals("fork") || step.arguments().contains(fork.child());
-        }
-        if (call instanceof Call.Moving move && step.name().equals("mremap")) {
+        return switch (call) {
+            // munmap, exit or MADV_DONTNEED clears only the PTEs of its range.
+            case Call.Zapping zap -> va.isBetween(zap.first(), zap.last());
+            // A fork copies PTEs only to its own child.
+            case Call.Forking fork ->
+                !step.name().equals("fork") || step.arguments().contains(fork.child());
             // mremap moves a PTE of the old range to the same position in the new range.
-            return MoveRanges.isMoved(move, va)
-                    && step.arguments().contains(new Va(va.index() + MoveRanges.distance(move)));
-        }
-        if (call instanceof Call.Moving move) {
+            case Call.Moving move
+            when step.name().equals("mremap") ->
+                MoveRanges.isMoved(move, va)
+                        && step.arguments().contains(new Va(va.index() + MoveRanges.distance(move)));
             // The other steps of mremap unmap the destination, or the tail that is cut off the old range.
-            return MoveRanges.isUnmapped(move, va);
-        }
-        // A swap-in or a copy-on-write fault touches only the faulting address.
-        if (call instanceof Call.SwappingIn fault) {
-            return va.equals(fault.va());
-        }
-        if (call instanceof Call.Copying fault) {
-            return va.equals(fault.va());
-        }
-        return true;
+            case Call.Moving move -> MoveRanges.isUnmapped(move, va);
+            // A swap-in or a copy-on-write fault touches only the faulting address.
+            case Call.SwappingIn fault -> va.equals(fault.va());
+            case Call.Copying fault -> va.equals(fault.va());
+            case null, default -> true;
+        };
     }
 
     /**

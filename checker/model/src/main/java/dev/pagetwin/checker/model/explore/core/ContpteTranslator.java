@@ -50,7 +50,7 @@ public final class ContpteTranslator {
         this.bit = bit;
         // Round up to whole blocks of CONT_PTES pages. The extra addresses never get a PTE, so the core refuses to fold
         // a block that reaches beyond the end of the address space.
-        int blocksPerProcess = (bounds.vas() + bounds.contPtes() - 1) / bounds.contPtes();
+        int blocksPerProcess = Math.ceilDiv(bounds.vas(), bounds.contPtes());
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; va < blocksPerProcess * bounds.contPtes(); va++) {
                 addresses.add(address(mm, va));

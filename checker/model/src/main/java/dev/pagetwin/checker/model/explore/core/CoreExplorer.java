@@ -83,7 +83,7 @@ public final class CoreExplorer {
             Set<?> elements = table instanceof Map<?, ?> map ? map.entrySet() : (Set<?>) table;
             for (Object element : elements) {
                 TableEntry entry = new TableEntry(index, element);
-                bits.set(bitOfEntry.computeIfAbsent(entry, unseen -> bitOfEntry.size()));
+                bits.set(bitOfEntry.computeIfAbsent(entry, _ -> bitOfEntry.size()));
             }
         }
         return bits;

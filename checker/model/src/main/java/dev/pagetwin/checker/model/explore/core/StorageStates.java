@@ -41,7 +41,7 @@ public final class StorageStates {
             addPage(core, m, page);
         }
         m.mms()
-                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                .forEach((_, mm) -> mm.ptes().forEach((_, pte) -> {
                     if (pte instanceof Pte.Present present && present.exposesTags()) {
                         core.tagged().add(present.page());
                     }

@@ -128,15 +128,16 @@ public final class SwapExplainer {
     private static Map<String, Object> argumentsByName(CoreStep step) {
         Map<String, Object> arguments = new HashMap<>();
         for (Object value : step.arguments()) {
-            if (value instanceof Address address) {
-                arguments.put("mm", address.mm());
-                arguments.put("va", address.va());
-            } else if (value instanceof Pfn page) {
-                arguments.put("page", page);
-            } else if (value instanceof SlotId slot) {
-                arguments.put("slot", slot);
-            } else if (value instanceof Integer tag) { // the core's only int parameter is the tag of stg
-                arguments.put("tag", tag);
+            switch (value) {
+                case Address address -> {
+                    arguments.put("mm", address.mm());
+                    arguments.put("va", address.va());
+                }
+                case Pfn page -> arguments.put("page", page);
+                case SlotId slot -> arguments.put("slot", slot);
+                // The core's only int parameter is the tag of stg.
+                case Integer tag -> arguments.put("tag", tag);
+                default -> {}
             }
         }
         return arguments;

@@ -53,7 +53,7 @@ public final class SwapStates {
      */
     public static TaggedSwap coreViewOf(Machine m) {
         TaggedSwap core = empty();
-        m.mms().forEach((id, mm) -> addPtesAndMappedPages(core, m, id));
+        m.mms().forEach((id, _) -> addPtesAndMappedPages(core, m, id));
         addExpectedTags(core, m);
         m.folios().forEach((page, folio) -> addAllocatedPage(core, m, page, folio.slot()));
         addSavedTags(core, m);

@@ -49,7 +49,7 @@ public final class FolioPermutations {
             for (Region region : bounds.regions()) {
                 if (region.holds(first, blockSize) && region.tagPage(first) == region.tagPage(last)) {
                     blocksByTagPage
-                            .computeIfAbsent(region.tagPage(first), key -> new ArrayList<>())
+                            .computeIfAbsent(region.tagPage(first), _ -> new ArrayList<>())
                             .add(first);
                     break;
                 }
@@ -69,7 +69,7 @@ public final class FolioPermutations {
             int device = first / slotsPerDevice;
             int deviceOfLastSlot = (first + blockSize - 1) / slotsPerDevice;
             if (device == deviceOfLastSlot) {
-                blocksByDevice.computeIfAbsent(device, key -> new ArrayList<>()).add(first);
+                blocksByDevice.computeIfAbsent(device, _ -> new ArrayList<>()).add(first);
             }
         }
         return permuteWithinGroups(blocksByDevice.values(), blockSize, bounds.slots());

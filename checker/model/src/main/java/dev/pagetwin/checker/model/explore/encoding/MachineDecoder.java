@@ -58,7 +58,7 @@ public final class MachineDecoder {
     public Machine decode(long[] words, int from, int length) {
         in.load(words, from, length);
         // The flag before each address space says whether its process exists.
-        IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> in.readFlag() ? readAddressSpace() : null);
+        IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), _ -> in.readFlag() ? readAddressSpace() : null);
         IdMap<Pfn, Folio> folios = initialState.folios();
         IdMap<Pfn, Page> pages = initialState.pages();
         for (int i = 0; i < bounds.pages(); i++) {
@@ -90,7 +90,7 @@ public final class MachineDecoder {
     }
 
     private IdMap<SwapDeviceId, SwapDeviceState> readDevices() {
-        return IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[in.readNibble()]);
+        return IdMap.of(bounds.deviceIds(), _ -> SwapDeviceState.values()[in.readNibble()]);
     }
 
     /** The length in words of the state that was decoded last. */

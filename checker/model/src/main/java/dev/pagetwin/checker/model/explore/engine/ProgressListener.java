@@ -4,7 +4,7 @@ package dev.pagetwin.checker.model.explore.engine;
 @FunctionalInterface
 public interface ProgressListener {
     /** Ignores progress. */
-    ProgressListener NONE = progress -> {};
+    ProgressListener NONE = _ -> {};
 
     void at(SearchProgress progress);
 }

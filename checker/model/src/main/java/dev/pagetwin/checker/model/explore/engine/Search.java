@@ -92,7 +92,7 @@ public final class Search {
                 acceptLevel(pool);
             }
             return coordinator.buildResult(this::parentLinkOf);
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError _) {
             // Free the states, so that there is memory to build the result.
             threads.clear();
             return coordinator.incomplete(outOfMemory());

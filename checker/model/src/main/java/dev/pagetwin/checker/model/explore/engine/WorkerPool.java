@@ -90,7 +90,7 @@ public final class WorkerPool implements AutoCloseable {
         AtomicInteger next = new AtomicInteger();
         // Each worker takes the next unclaimed index. Setting `next` to `count` keeps further tasks from starting.
         try (WorkerPool pool = new WorkerPool(Math.max(1, Math.min(threads, count)))) {
-            pool.run(worker -> {
+            pool.run(_ -> {
                 for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {
                     try {
                         T result = task.apply(index);

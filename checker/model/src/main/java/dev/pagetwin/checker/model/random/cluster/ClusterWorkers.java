@@ -70,7 +70,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
         private RunSchedule cachedSchedule(Design design) {
             return SCHEDULES.computeIfAbsent(
                     new ScheduleKey(design, name.compare(), presets),
-                    key -> new RunSchedule(
+                    _ -> new RunSchedule(
                             design,
                             name.compare(),
                             PresetSelection.expandNames("--preset", presets),
@@ -79,7 +79,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
 
         /** Returns the totals of the batches that have passed. */
         private List<RunBatch.BatchTotals> executeUntilFailure(RunSchedule schedule) {
-            Predicate<RandomSearch.FailingRun> anyFailure = failure -> true;
+            Predicate<RandomSearch.FailingRun> anyFailure = _ -> true;
             List<RunBatch.BatchTotals> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {
@@ -89,7 +89,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
                     }
                     passed.add(result.totals());
                 }
-            } catch (BadInput | Unsupported e) {
+            } catch (BadInput | Unsupported _) {
                 // The main process runs this batch again, and reports the error.
             }
             return passed;

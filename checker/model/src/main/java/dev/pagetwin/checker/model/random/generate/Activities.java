@@ -165,7 +165,7 @@ final class Activities {
     /** Returns null if the process maps nothing. */
     private static @Nullable Va lowestMappedPage(Machine m, MmId mm) {
         // vmas() has an entry for each mapped page, and any entry will do.
-        return m.mm(mm).vmas().first(vma -> true);
+        return m.mm(mm).vmas().first(_ -> true);
     }
 
     /** The page that an activity is about. If mremap has moved that page away, the range's first page stands in. */

@@ -65,7 +65,7 @@ public final class ActivityRun {
         this.activities = new Activities(bounds);
         this.cleanup = Cleanup.withoutRandomChoices(run);
         this.failuresPerFourSaves = random.pick(List.of(0, 0, 2, 4));
-        Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
+        Stream.of(Kind.values()).filter(_ -> random.oneIn(3)).forEach(kinds::add);
     }
 
     /**

@@ -72,7 +72,7 @@ public final class Generator {
 
     /** Starts a run whose configuration is drawn from the seed. */
     public RandomRun randomRun(long seed) {
-        return randomRun(seed, op -> true);
+        return randomRun(seed, _ -> true);
     }
 
     /**

@@ -44,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class KernelActivities extends KernelGoals {
     KernelActivities(Bounds bounds) {
-        super(bounds, /* allowed= */ op -> true);
+        super(bounds, /* allowed= */ _ -> true);
     }
 
     /** The goal of the kernel's activity on the folio or swap slot behind an address. */

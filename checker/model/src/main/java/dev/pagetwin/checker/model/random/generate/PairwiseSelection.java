@@ -31,7 +31,7 @@ final class PairwiseSelection {
             BitSet pairs = new BitSet();
             // Each distinct pair gets the next free number when it is first seen.
             pairsOf.apply(candidate)
-                    .forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
+                    .forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, _ -> pairNumbers.size())));
             uncovered.add(pairs);
         }
         List<T> chosen = new ArrayList<>();

@@ -51,7 +51,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class ProcessActivities extends KernelGoals {
     /** For {@link #faultIn}: a goal that never supplies a step, so the fault takes its default steps. */
-    private static final Goal NO_PREFERENCE = m -> null;
+    private static final Goal NO_PREFERENCE = _ -> null;
 
     /** The number of pages in the largest folio. */
     private final int folioPages;
@@ -62,7 +62,7 @@ final class ProcessActivities extends KernelGoals {
     private final boolean isShmem;
 
     ProcessActivities(Bounds bounds) {
-        super(bounds, /* allowed= */ op -> true);
+        super(bounds, /* allowed= */ _ -> true);
         this.folioPages = 1 << bounds.order();
         this.rangePages = bounds.vas() / 2;
         int shmemFilePages = bounds.offsets();

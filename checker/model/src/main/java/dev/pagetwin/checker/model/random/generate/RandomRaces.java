@@ -132,7 +132,7 @@ record RandomRaces(RandomNumbers random) {
     private @Nullable PteRace raceNear(Machine before, Machine after, MmId mm, Va changed) {
         List<Va> block = PteRace.blockAround(before.bounds(), changed);
         // Favour the changed PTE itself, and the two ends of its block.
-        Va va = random.pick(List.of(changed, block.get(0), block.get(block.size() - 1), random.pick(block)));
+        Va va = random.pick(List.of(changed, block.getFirst(), block.getLast(), random.pick(block)));
         if (random.oneIn(READER_ONE_IN)) {
             return raceWithLocklessReader(mm, va, block.size());
         }

@@ -114,15 +114,16 @@ public final class ShortRun {
 
     /** Does nothing unless the original step is a tag store or a fault, and has no race. */
     private void storeRandomTagsAfter(Op op) {
-        if (op instanceof Stg stg) {
-            run.takeStepsOf(goals.storeTagsAndData(stg.mm(), stg.va()));
-        } else if (op instanceof Fault fault) {
-            run.takeStepsOf(goals.storeTagsAndData(fault.mm(), fault.va()));
-        } else if (op instanceof Large.Fault fault) {
-            Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
-            run.takeStepsOf(goals.storeTagsAndData(fault.mm(), pageOfFolio));
-            // Perhaps clear the dirty and access flags, so that the hardware can set them again in a race.
-            run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
+        switch (op) {
+            case Stg stg -> run.takeStepsOf(goals.storeTagsAndData(stg.mm(), stg.va()));
+            case Fault fault -> run.takeStepsOf(goals.storeTagsAndData(fault.mm(), fault.va()));
+            case Large.Fault fault -> {
+                Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
+                run.takeStepsOf(goals.storeTagsAndData(fault.mm(), pageOfFolio));
+                // Perhaps clear the dirty and access flags, so that the hardware can set them again in a race.
+                run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
+            }
+            default -> {}
         }
     }
 }

@@ -174,11 +174,11 @@ public final class StressRun {
         boolean canTagStorageHoldData = run.machine().managed();
         if (canTagStorageHoldData && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
-            cleanup.reuseTagStorage(/* blocks= */ block -> true);
+            cleanup.reuseTagStorage(/* blocks= */ _ -> true);
             // freeEverything() has also removed the parent's mapping, which the next round needs.
             cleanup.tryWholeCall(range.mmapWholeRange());
         } else {
-            cleanup.reuseTagStorage(/* blocks= */ block -> random.oneIn(3));
+            cleanup.reuseTagStorage(/* blocks= */ _ -> random.oneIn(3));
         }
     }
 

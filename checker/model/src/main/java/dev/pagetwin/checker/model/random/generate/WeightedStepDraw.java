@@ -152,7 +152,7 @@ final class WeightedStepDraw {
 
         boolean isOff(String path) {
             boolean mayBeOff = allowsAllPaths && Preset.OPTIONAL_PATHS.contains(path);
-            return mayBeOff && isOffByPath.computeIfAbsent(path, unused -> random.nextBoolean());
+            return mayBeOff && isOffByPath.computeIfAbsent(path, _ -> random.nextBoolean());
         }
     }
 

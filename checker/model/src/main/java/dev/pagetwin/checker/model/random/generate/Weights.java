@@ -50,18 +50,17 @@ public final class Weights {
      * </ul>
      */
     static boolean closesRaceWindow(Op op, Machine m) {
-        if (op instanceof Migrate.Unmap unmap) {
+        return switch (op) {
             // The window is open if the folio that is being unmapped already has a destination.
-            return m.folio(m.mm(unmap.mm()).presentAt(unmap.va()).page()).awaitsCopy();
-        }
-        if (op instanceof Migrate.Undo undo) {
-            return m.folio(undo.page()).awaitsCopy();
-        }
-        if (op instanceof Mprotect.ClearTags clear) {
-            return m.call(clear.mm(), Protecting.class).sawUntagged();
-        }
-        return op instanceof Mprotect.ChangePte change
-                && m.call(change.mm(), Protecting.class).sawUntagged();
+            case Migrate.Unmap unmap ->
+                m.folio(m.mm(unmap.mm()).presentAt(unmap.va()).page()).awaitsCopy();
+            case Migrate.Undo undo -> m.folio(undo.page()).awaitsCopy();
+            case Mprotect.ClearTags clear ->
+                m.call(clear.mm(), Protecting.class).sawUntagged();
+            case Mprotect.ChangePte change ->
+                m.call(change.mm(), Protecting.class).sawUntagged();
+            default -> false;
+        };
     }
 
     /** Whether the step has an argument that makes it fail: see {@link #canInjectFailure}. */

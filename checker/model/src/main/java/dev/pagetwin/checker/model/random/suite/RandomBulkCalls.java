@@ -167,7 +167,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
     private int lengthNear(int pages) {
         boolean isOverlong = random.oneIn(OVERLONG_ONE_IN);
         int extraPages = random.nextInt(isOverlong ? bounds.vas() : 2);
-        return Math.min(bounds.vas(), Math.max(1, pages + extraPages));
+        return Math.clamp(pages + extraPages, 1, bounds.vas());
     }
 
     private MmId processOtherThan(MmId mm) {

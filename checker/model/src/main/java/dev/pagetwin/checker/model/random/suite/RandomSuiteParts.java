@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * known bugs, short runs on small machines, and long stress runs on large machines.
  */
 final class RandomSuiteParts {
-    private static final Predicate<Preset> EVERY_PRESET = preset -> true;
+    private static final Predicate<Preset> EVERY_PRESET = _ -> true;
     private static final Predicate<Preset> HAS_SWAP = Preset::swapsOut;
     private static final Predicate<Preset> HAS_CONTPTE = preset -> ptesPerBlock(preset.bounds()) > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =

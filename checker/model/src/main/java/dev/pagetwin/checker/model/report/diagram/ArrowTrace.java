@@ -13,7 +13,7 @@ import java.util.List;
 public record ArrowTrace(Arrow arrow, Preset preset, List<Op> steps) {
     /** The operation that takes the arrow. */
     public OpKind operation() {
-        return Ops.kindOf(steps.get(steps.size() - 1));
+        return Ops.kindOf(steps.getLast());
     }
 
     /** Whether the preset saves tags at unmap, as SPARC ADI does. */

@@ -104,7 +104,7 @@ public final class ArrowTraces {
     private void add(ArrowTrace trace) {
         Comparator<OpKind> inCatalogueOrder = Comparator.comparingInt(Ops.KINDS::indexOf);
         Map<OpKind, ArrowTrace> byOperation =
-                traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(inCatalogueOrder));
+                traces.computeIfAbsent(trace.arrow(), _ -> new TreeMap<>(inCatalogueOrder));
         byOperation.merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));
     }
 

@@ -117,7 +117,7 @@ final class CexPageSteps {
         int first = steps.size();
         impact.steps().forEach(this::addOrdinaryStep);
         steps.get(first).headingAbove = "The program sees it after these steps:";
-        steps.get(steps.size() - 1).remark = impact.harm().words();
+        steps.getLast().remark = impact.harm().words();
     }
 
     /** Adds the next step, with the hook calls that the recording has for its number. */

@@ -201,7 +201,7 @@ public final class Plots {
                     .toList();
             svg.polyline("line", pixels);
             if (!pixels.isEmpty() && curves.size() <= MAX_NAMED_CURVES) {
-                drawCurveName(svg, name, pixels.get(pixels.size() - 1), usedTextRows);
+                drawCurveName(svg, name, pixels.getLast(), usedTextRows);
             }
         });
         return svg.finish();

@@ -76,7 +76,7 @@ final class SourceExcerpts {
             String file = String.valueOf(location.group(1)); // never null, but the nullness checker cannot tell
             String digits = location.group(2);
             int line = digits == null ? NO_LINE : Integer.parseInt(digits);
-            linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
+            linesByFile.computeIfAbsent(file, _ -> new TreeSet<>()).add(line);
             pieces.add(Piece.plain(text.substring(endOfPreviousLocation, location.start())));
             pieces.add(new Piece(location.group(), file, line));
             endOfPreviousLocation = location.end();

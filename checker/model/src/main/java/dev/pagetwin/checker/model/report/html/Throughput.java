@@ -17,7 +17,7 @@ public final class Throughput {
 
     /** Records the cumulative work done so far in this part of the search. */
     public void recordSample(String part, long total) {
-        List<Point> samples = samplesByPart.computeIfAbsent(part, name -> new ArrayList<>());
+        List<Point> samples = samplesByPart.computeIfAbsent(part, _ -> new ArrayList<>());
         samples.add(new Point((System.nanoTime() - startNanos) / 1e9, total));
         if (samples.size() > MAX_SAMPLES) {
             for (int i = samples.size() - 2; i > 0; i -= 2) {

@@ -28,30 +28,31 @@ public final class ModelPages {
         }
         Pte pte = m.mm(mm).ptes().get(va);
         boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
-        if (pte instanceof Pte.Present present) {
-            return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
-        }
-        if (pte instanceof Pte.Zero zero) {
-            return PageSummary.of(Entry.of(zero.prot()), Backing.ZERO_PAGE)
-                    .with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
-        }
-        if (pte instanceof Pte.Swap swap) {
-            boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
-            PageSummary swapped = PageSummary.absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
-                    .with(Flag.EXCLUSIVE, swap.exclusive());
-            return withSlotState(swapped, m, swap.slot());
-        }
-        if (pte instanceof Pte.Migration migration) {
-            // Only an anonymous page can be exclusive. An address is anonymous if it has no offset in the shmem file.
-            boolean isAnonymous = m.offset(mm, va) == null;
-            boolean exclusive = migration.exclusive() && isAnonymous;
-            return PageSummary.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
-                    .with(Flag.EXCLUSIVE, exclusive)
-                    .with(Flag.PMD, isPmdMapped);
-        }
-        // There is no PTE. If the address maps shmem, it has a file offset, and its page may still be in memory.
-        Offset offset = m.offset(mm, va);
-        return PageSummary.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
+        return switch (pte) {
+            case Pte.Present present -> ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
+            case Pte.Zero zero ->
+                PageSummary.of(Entry.of(zero.prot()), Backing.ZERO_PAGE)
+                        .with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
+            case Pte.Swap swap -> {
+                boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
+                PageSummary swapped = PageSummary.absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
+                        .with(Flag.EXCLUSIVE, swap.exclusive());
+                yield withSlotState(swapped, m, swap.slot());
+            }
+            case Pte.Migration migration -> {
+                // Only an anonymous page can be exclusive. Its address has no offset in the shmem file.
+                boolean isAnonymous = m.offset(mm, va) == null;
+                boolean exclusive = migration.exclusive() && isAnonymous;
+                yield PageSummary.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
+                        .with(Flag.EXCLUSIVE, exclusive)
+                        .with(Flag.PMD, isPmdMapped);
+            }
+            case null -> {
+                // If the address maps shmem, it has a file offset, and its page may still be in memory.
+                Offset offset = m.offset(mm, va);
+                yield PageSummary.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
+            }
+        };
     }
 
     private static PageSummary ofPresentPte(Machine m, Pte.Present pte) {

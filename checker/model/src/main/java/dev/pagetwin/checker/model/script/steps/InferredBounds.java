@@ -287,7 +287,7 @@ final class InferredBounds {
 
     /** Rounds a size up to a multiple of the unit, but not beyond the maximum. */
     private void roundUp(MachineSize size, int unit, int max) {
-        int units = (sizeOrOne(size) + unit - 1) / unit;
+        int units = Math.ceilDiv(sizeOrOne(size), unit);
         sizes.put(size, Math.min(units, max / unit) * unit);
     }
 }

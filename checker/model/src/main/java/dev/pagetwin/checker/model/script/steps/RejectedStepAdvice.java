@@ -81,7 +81,7 @@ public final class RejectedStepAdvice {
      */
     private static List<String> missingFaultLines(Op op, Machine start) {
         if (isUserStep(op) && argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {
-            KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ step -> true);
+            KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ _ -> true);
             Goal writeThenReadFault = goals.access(mm, va, /* write= */ true)
                     .then(goals.access(mm, va, /* write= */ false))
                     .firstSteps(MAX_FAULT_STEPS);

@@ -135,7 +135,7 @@ public final class StepCandidates {
     }
 
     private Op chooseWithoutExpectation(Machine machine) {
-        return choose(machine, /* expected= */ null, /* isAvailable= */ op -> true);
+        return choose(machine, /* expected= */ null, /* isAvailable= */ _ -> true);
     }
 
     /**

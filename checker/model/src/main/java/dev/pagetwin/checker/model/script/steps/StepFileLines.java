@@ -45,7 +45,7 @@ final class StepFileLines {
                 continue;
             }
             if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
-                Line wrappedLine = lines.remove(lines.size() - 1);
+                Line wrappedLine = lines.removeLast();
                 lines.add(joined(wrappedLine, text, rowNumber));
             } else {
                 Line.Piece wholeRow = new Line.Piece(/* offset= */ 0, rowNumber, /* charactersBefore= */ 0);

@@ -76,7 +76,7 @@ public final class Transcript {
 
     /** Stops the recording, and returns the text. Call this only if the run has not failed. */
     public String stopAndGetText() {
-        Consumer<Op> noListener = op -> {};
+        Consumer<Op> noListener = _ -> {};
         run.afterEachStep(noListener);
         printChanges();
         return text.toString();

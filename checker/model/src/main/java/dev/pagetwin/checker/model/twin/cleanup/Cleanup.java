@@ -36,8 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * cleanup obeys that, and may stay incomplete.
  */
 public final class Cleanup {
-    private static final Predicate<Pfn> ALL_BLOCKS = firstFrame -> true;
-    private static final Predicate<Op> NEVER_STOP = op -> false;
+    private static final Predicate<Pfn> ALL_BLOCKS = _ -> true;
+    private static final Predicate<Op> NEVER_STOP = _ -> false;
 
     private final LiveRun run;
     private final WholeCallRunner calls;

@@ -106,7 +106,7 @@ public final class RaceWindows {
             if (PteCodec.isCont(write.oldValue())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
                 gupRaces.add(stepBeforeFirstGupRead(mm, block.get(0)));
-                gupRaces.add(stepBeforeFirstGupRead(mm, block.get(block.size() - 1)));
+                gupRaces.add(stepBeforeFirstGupRead(mm, block.getLast()));
             }
         }
         races.addAll(gupRaces);

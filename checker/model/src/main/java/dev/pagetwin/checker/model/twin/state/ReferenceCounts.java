@@ -131,8 +131,8 @@ public final class ReferenceCounts {
             }
         }
         m.folios().forEach(this::countFolio);
-        m.file().entries().forEach((offset, entry) -> countFileEntry(entry));
-        m.mms().forEach((id, mm) -> countProcess(mm));
+        m.file().entries().forEach((_, entry) -> countFileEntry(entry));
+        m.mms().forEach((_, mm) -> countProcess(mm));
     }
 
     private void countFolio(Pfn head, Folio folio) {
@@ -148,10 +148,9 @@ public final class ReferenceCounts {
 
     /** Counts an entry of the shmem file. */
     private void countFileEntry(FileEntry entry) {
-        if (entry instanceof FileEntry.Resident resident) {
-            addToRefcount(resident.page(), 1);
-        } else if (entry instanceof FileEntry.Swapped swapped) {
-            swapCounts[swapped.slot().index()]++;
+        switch (entry) {
+            case FileEntry.Resident(Pfn page) -> addToRefcount(page, 1);
+            case FileEntry.Swapped(SlotId slot) -> swapCounts[slot.index()]++;
         }
     }
 

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @FunctionalInterface
 public interface Goal {
     /** The goal that needs no step. */
-    Goal REACHED = m -> null;
+    Goal REACHED = _ -> null;
 
     /** An enabled step towards the goal; null if it is reached, or cannot be reached from this state. */
     @Nullable

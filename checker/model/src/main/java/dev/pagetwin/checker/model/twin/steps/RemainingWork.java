@@ -87,7 +87,7 @@ public final class RemainingWork {
     }
 
     private static <P extends Pte> int countPtes(Machine m, Class<P> kind) {
-        return m.entries(kind, pte -> true);
+        return m.entries(kind, _ -> true);
     }
 
     /**
@@ -98,28 +98,32 @@ public final class RemainingWork {
      */
     private static int stepsToFinishCall(Mm mm, int vas) {
         Call call = mm.call();
-        if (call instanceof Call.Zapping) {
-            return stepsToUnmap(mm);
-        } else if (call instanceof Call.Forking fork) {
-            return pagesFrom(fork.next(), vas) + LAST_STEP;
-        } else if (call instanceof Call.Protecting mprotect) {
-            // A page can take two steps: one begins to clear its tags, and the next sets its PTE.
-            int stepsAtCurrentPage = mprotect.clearing() ? 1 : 2;
-            return 2 * pagesFrom(mprotect.next(), vas) + stepsAtCurrentPage;
-        } else if (call instanceof Call.Moving mremap) {
-            // An mremap first unmaps its destination, and has no next page to move until that is done.
-            Va next = mremap.next();
-            int stepsBeforeEnd = next == null ? stepsToUnmap(mm) + vas : pagesFrom(next, vas);
-            return stepsBeforeEnd + LAST_TWO_STEPS;
-        } else if (call instanceof Call.SwappingIn fault) {
-            int stepsToReadPage = fault.page() == null ? 1 : 0;
-            return stepsToReadPage + LAST_TWO_STEPS;
-        } else if (call instanceof Call.Reserving fault) {
-            // This fault reserves memory for a page's tags, and gives up after Storage.TRIES failed tries.
-            int triesLeft = Storage.TRIES - fault.tries();
-            return triesLeft + LAST_TWO_STEPS;
-        }
-        return call == null ? 0 : LAST_STEP;
+        return switch (call) {
+            case Call.Zapping _ -> stepsToUnmap(mm);
+            case Call.Forking fork -> pagesFrom(fork.next(), vas) + LAST_STEP;
+            case Call.Protecting mprotect -> {
+                // A page can take two steps: one begins to clear its tags, and the next sets its PTE.
+                int stepsAtCurrentPage = mprotect.clearing() ? 1 : 2;
+                yield 2 * pagesFrom(mprotect.next(), vas) + stepsAtCurrentPage;
+            }
+            case Call.Moving mremap -> {
+                // An mremap first unmaps its destination, and has no next page to move until that is done.
+                Va next = mremap.next();
+                int stepsBeforeEnd = next == null ? stepsToUnmap(mm) + vas : pagesFrom(next, vas);
+                yield stepsBeforeEnd + LAST_TWO_STEPS;
+            }
+            case Call.SwappingIn fault -> {
+                int stepsToReadPage = fault.page() == null ? 1 : 0;
+                yield stepsToReadPage + LAST_TWO_STEPS;
+            }
+            case Call.Reserving fault -> {
+                // This fault reserves memory for a page's tags, and gives up after Storage.TRIES failed tries.
+                int triesLeft = Storage.TRIES - fault.tries();
+                yield triesLeft + LAST_TWO_STEPS;
+            }
+            case Call.Collapsing _, Call.Copying _, Call.Poking _, Call.Installing _ -> LAST_STEP;
+            case null -> 0;
+        };
     }
 
     private static int stepsToUnmap(Mm mm) {

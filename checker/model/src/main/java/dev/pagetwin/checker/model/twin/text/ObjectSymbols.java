@@ -30,26 +30,31 @@ public final class ObjectSymbols {
     }
 
     private static void collect(@Nullable Object value, Set<String> symbols) {
-        if (value instanceof Id id) {
-            if (id instanceof Va || id instanceof Pfn || id instanceof SlotId || id instanceof Offset) {
-                symbols.add(id.symbol());
+        switch (value) {
+            case Id id -> {
+                if (id instanceof Va || id instanceof Pfn || id instanceof SlotId || id instanceof Offset) {
+                    symbols.add(id.symbol());
+                }
             }
-        } else if (value instanceof IdMap<?, ?> map) {
-            map.forEach((key, entry) -> {
-                collect(key, symbols);
-                collect(entry, symbols);
-            });
-        } else if (value instanceof Collection<?> collection) {
-            for (Object element : collection) {
-                collect(element, symbols);
+            case IdMap<?, ?> map -> {
+                map.forEach((key, entry) -> {
+                    collect(key, symbols);
+                    collect(entry, symbols);
+                });
             }
-        } else if (value instanceof Record record) {
-            for (RecordComponent component : Records.components(record)) {
-                collect(Records.get(record, component), symbols);
+            case Collection<?> collection -> {
+                for (Object element : collection) {
+                    collect(element, symbols);
+                }
             }
-        } else if (value instanceof String leak) {
+            case Record record -> {
+                for (RecordComponent component : Records.components(record)) {
+                    collect(Records.get(record, component), symbols);
+                }
+            }
             // The only strings in a state are the descriptions of leaks, which a design writes as free text.
-            symbols.addAll(in(leak));
+            case String leak -> symbols.addAll(in(leak));
+            case null, default -> {}
         }
     }
 

@@ -40,26 +40,19 @@ public final class ValueText {
 
     /** The value as one short line. */
     public static String text(@Nullable Object value) {
-        if (value == null) {
-            return "none";
-        }
-        if (value instanceof Boolean b) {
-            return b ? "yes" : "no";
-        }
-        if (value instanceof Id id) {
-            return id.symbol();
-        }
-        if (value instanceof Enum<?> constant) {
-            return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        }
-        if (value instanceof Collection<?> collection) {
-            return collection.isEmpty()
-                    ? "none"
-                    : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
-        }
-        // Op.Alloc is a record too, but has a short text of its own.
-        boolean printsComponents = value instanceof Record && !(value instanceof Op.Alloc);
-        return printsComponents ? recordText((Record) value) : value.toString();
+        return switch (value) {
+            case null -> "none";
+            case Boolean b -> b ? "yes" : "no";
+            case Id id -> id.symbol();
+            case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            case Collection<?> collection ->
+                collection.isEmpty()
+                        ? "none"
+                        : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
+            // Op.Alloc is a record too, but has a short text of its own.
+            case Record record when !(record instanceof Op.Alloc) -> recordText(record);
+            case Object other -> other.toString();
+        };
     }
 
     /**

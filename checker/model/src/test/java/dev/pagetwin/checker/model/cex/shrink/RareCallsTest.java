@@ -57,7 +57,7 @@ class RareCallsTest {
 
     @Test
     void munmapReplacesARarerCallAtTheCostOfAStep() {
-        assertThat(minimised(BOUNDS, endingInMadvFree(), ops -> true))
+        assertThat(minimised(BOUNDS, endingInMadvFree(), _ -> true))
                 .isEqualTo(COMMITTED.ops())
                 .map(OpText::of)
                 .endsWith("reclaim.drop page=p0 busy=no", "munmap mm=A va=v0 len=1", "zap mm=A");

@@ -113,8 +113,8 @@ class SearchTest {
         new Search(dials, OPTIONS.withObserver(reports::add)).run();
         assertThat(reports).hasSizeGreaterThan(dials.levels());
         assertThat(reports.get(0).depth()).isZero();
-        assertThat(reports.get(reports.size() - 1).queue()).isZero();
-        assertThat(reports.get(reports.size() - 1).distinct()).isEqualTo(dials.states());
+        assertThat(reports.getLast().queue()).isZero();
+        assertThat(reports.getLast().distinct()).isEqualTo(dials.states());
         assertThat(reports.get(reports.size() / 2).memory()).isPositive();
         assertThat(reports.get(reports.size() - 2).left()).isBetween(0L, 10L);
     }

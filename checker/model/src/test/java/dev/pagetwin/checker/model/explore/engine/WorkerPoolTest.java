@@ -22,13 +22,13 @@ class WorkerPoolTest {
                     secondHasRun.join();
                     return index;
                 },
-                result -> true);
+                _ -> true);
         assertThat(results).map(Supplier::get).containsExactly(0, 1);
     }
 
     @Test
     void anExceptionWaitsUntilItsResultIsAskedFor() {
-        List<Supplier<Integer>> results = WorkerPool.runNumberedTasks(1, 5, index -> 2 / (1 - index), result -> false);
+        List<Supplier<Integer>> results = WorkerPool.runNumberedTasks(1, 5, index -> 2 / (1 - index), _ -> false);
         assertThat(results).hasSize(2);
         assertThat(results.get(0).get()).isEqualTo(2);
         assertThatThrownBy(results.get(1)::get).isInstanceOf(ArithmeticException.class);

@@ -79,7 +79,7 @@ class RoomTest {
                 preset.bounds().slots() > 1 && preset.bounds().profile().save() == save;
         assertThat(happens(
                         hasRoom,
-                        (before, op, outcome) -> before.slots().keys().stream()
+                        (before, _, _) -> before.slots().keys().stream()
                                         .filter(id -> before.tagStore().saved().has(id))
                                         .count()
                                 > 1))
