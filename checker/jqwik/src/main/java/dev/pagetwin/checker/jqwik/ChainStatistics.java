@@ -20,7 +20,6 @@ import java.util.Set;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
 import net.jqwik.api.statistics.Statistics;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
@@ -41,9 +40,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class ChainStatistics {
     /**
-     * The statistics of the property that this thread runs, for {@link #current}. {@link CounterexampleHook} sets it.
+     * The statistics of the property that this thread runs, for {@link #current}. {@link CounterexampleHook} binds it.
      */
-    static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
+    static final ScopedValue<ChainStatistics> CURRENT = ScopedValue.newInstance();
 
     /** The name under which jqwik's statistics count all rejected steps. A step is rejected if it is not possible. */
     private static final String REJECTED = "(rejected)";
@@ -86,8 +85,7 @@ final class ChainStatistics {
      * {@code Arbitrary.sample()}, outside any property. Such a chain gets a new object that nobody reads.
      */
     static ChainStatistics current() {
-        ChainStatistics statistics = CURRENT.get();
-        return statistics == null ? new ChainStatistics() : statistics;
+        return CURRENT.isBound() ? CURRENT.get() : new ChainStatistics();
     }
 
     /** Notes that the property has asked for chains or runs, and the directory for the report of a failure. */
@@ -133,7 +131,7 @@ final class ChainStatistics {
     RunObserver recordRunStart(String word, Design design, Preset preset) {
         wordForRun = word;
         presetOfEachRun.add(preset.name());
-        return stepsByDesign.computeIfAbsent(CoverageRequirements.nameOf(design), key -> new Coverage());
+        return stepsByDesign.computeIfAbsent(CoverageRequirements.nameOf(design), _ -> new Coverage());
     }
 
     /** The step counts of all designs, added up. */

@@ -58,8 +58,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
         // While the property runs, its chains record what they test in these statistics.
-        ChainStatistics.CURRENT.set(statistics);
-        PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
+        PropertyExecutionResult result =
+                ScopedValue.where(ChainStatistics.CURRENT, statistics).call(property::execute);
         statistics.publishToJqwik();
         return result.status() == PropertyExecutionResult.Status.SUCCESSFUL
                 ? failIfTooLittleWasTested(result, statistics)

@@ -78,7 +78,7 @@ final class CoverageRequirements {
      * must return true in at least one state. A PASS also reports the line coverage of each required design.
      */
     void requireDesign(Design design) {
-        designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies()).add(design);
+        designs.computeIfAbsent(nameOf(design), _ -> new LoadedCopies()).add(design);
     }
 
     /** Requires a run in each preset, and that each kind of operation takes effect at least once. */

@@ -25,6 +25,6 @@ final class DivergenceError extends AssertionError {
 
     /** Whether the last action is the one that reads back and frees all pages. */
     boolean isInCleanup() {
-        return !actions.isEmpty() && actions.get(actions.size() - 1).equals(MmActions.CLEANUP);
+        return !actions.isEmpty() && actions.getLast().equals(MmActions.CLEANUP);
     }
 }

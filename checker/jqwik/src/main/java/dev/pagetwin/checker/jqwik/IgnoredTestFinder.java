@@ -208,6 +208,6 @@ final class IgnoredTestFinder {
 
     /** The class's own and inherited methods, without the inherited methods that it overrides. */
     private static List<Method> methodsOf(Class<?> type) {
-        return ReflectionSupport.findMethods(type, method -> true, HierarchyTraversalMode.TOP_DOWN);
+        return ReflectionSupport.findMethods(type, _ -> true, HierarchyTraversalMode.TOP_DOWN);
     }
 }

@@ -192,7 +192,7 @@ public final class JunitCheck implements FailureWriter {
 
     private void skipJunitTest(RunResult result) {
         String reason = result.lastLine()
-                + describeParts(result, part -> true).stream()
+                + describeParts(result, _ -> true).stream()
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
         // Maven does not print the reason for a skip, so print it here.

@@ -86,7 +86,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     final List<Preset> presets;
 
     /** Which steps the chains may take. {@link #where} narrows this. */
-    Predicate<Op> allowed = op -> true;
+    Predicate<Op> allowed = _ -> true;
     /** How strictly the design is compared with the specification. */
     Compare compare;
     /** The directory for counterexamples and their reports. */

@@ -227,7 +227,7 @@ final class MmActions {
 
     /** A goal that takes just this step. */
     private static Goal justStep(Op op) {
-        Goal repeatForever = m -> op;
+        Goal repeatForever = _ -> op;
         return repeatForever.once();
     }
 

@@ -148,7 +148,7 @@ final class RangeActions {
         return combine(ranges(m, at -> hasPte(m, at)), growth, numbersBelow(bounds.vas() + 1))
                 .as((range, extra, to) -> {
                     // The new size is at least one page, and at most the whole address space.
-                    int newSize = Math.max(1, Math.min(range.len() + extra, bounds.vas()));
+                    int newSize = Math.clamp(range.len() + extra, 1, bounds.vas());
                     Va destination = to < bounds.vas() ? Va.of(to) : null;
                     return new Bulk.Mremap(range.mm(), range.va(), range.len(), newSize, destination);
                 });

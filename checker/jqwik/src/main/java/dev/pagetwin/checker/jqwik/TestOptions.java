@@ -37,7 +37,7 @@ final class TestOptions {
         long value;
         try {
             value = Long.parseLong(text);
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             throw new BadInput(problem);
         }
         if (value < min || value > max) {

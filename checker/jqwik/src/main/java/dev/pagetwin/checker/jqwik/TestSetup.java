@@ -177,7 +177,7 @@ record TestSetup(LockstepChains settings) {
         /** The actions for the preset's operations, on a machine of the variant's size. */
         private MmActions actionsFor(Preset preset, Preset variant) {
             MmArbitraries steps =
-                    stepsByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
+                    stepsByPreset.computeIfAbsent(preset, _ -> new MmArbitraries(preset, settings.allowed));
             return new MmActions(preset.withBounds(variant.bounds()), steps, settings.allowed, settings.maxSteps);
         }
 

@@ -59,7 +59,7 @@ final class UnusedTestFileFinder {
     static List<String> findProblems(Path project, Class<?> test, Collection<Object> ranHere) {
         List<@Nullable Object> contracts = new ArrayList<>(ranHere);
         List<Class<?>> otherContractClasses = ReflectionSupport.findAllClassesInClasspathRoot(
-                rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true);
+                rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), _ -> true);
         for (Class<?> type : otherContractClasses) {
             contracts.add(ReflectionSupport.newInstance(type));
         }
@@ -96,7 +96,7 @@ final class UnusedTestFileFinder {
         for (Path file : files) {
             if (!isNote(file) && directories.stream().noneMatch(directory -> directory.runs(file))) {
                 unrunByAdvice
-                        .computeIfAbsent(advice(file), key -> new ArrayList<>())
+                        .computeIfAbsent(advice(file), _ -> new ArrayList<>())
                         .add(file.toString());
             }
         }

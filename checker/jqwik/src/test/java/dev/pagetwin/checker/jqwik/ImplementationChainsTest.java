@@ -88,8 +88,7 @@ class ImplementationChainsTest {
         "zapOne, INVALIDATE"
     })
     void aHookThatALoopLeavesOutFailsAChain(String loop, Hook hook) {
-        Design broken =
-                new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, profile -> new SkippedHook(loop, hook));
+        Design broken = new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, _ -> new SkippedHook(loop, hook));
         assertThatThrownBy(() -> run(LockstepChains.ofBuiltIn(broken).strict(), TRIES))
                 .isInstanceOf(DivergenceError.class);
     }
@@ -98,8 +97,7 @@ class ImplementationChainsTest {
     @Test
     @Tag("slow")
     void theSameDesignPassesIfNoLoopLeavesOutAHook() {
-        Design whole =
-                new StoreDesign("whole", /* canSaveAtUnmap= */ false, profile -> new SkippedHook("none", Hook.SAVE));
+        Design whole = new StoreDesign("whole", /* canSaveAtUnmap= */ false, _ -> new SkippedHook("none", Hook.SAVE));
         assertThat(run(LockstepChains.ofBuiltIn(whole).strict(), FEW_TRIES)).hasSize(FEW_TRIES);
     }
 

@@ -142,9 +142,9 @@ public final class Jqwik {
                 .withMaxTransformations(1)
                 .sample();
         ChainSetup setup =
-                new ChainSetup(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
+                new ChainSetup(design, preset, Compare.REFINEMENT, _ -> true, FailureReport.DEFAULT_DIRECTORY);
         return catchThrowable(
-                        new LockstepChain(chain, setup, twin -> Cleanup.appendTo(new LiveRun(twin)), twin -> {})::run)
+                        new LockstepChain(chain, setup, twin -> Cleanup.appendTo(new LiveRun(twin)), _ -> {})::run)
                 instanceof DivergenceError;
     }
 }

@@ -163,7 +163,7 @@ class LockstepChainsTest {
         Consumer<ActionChain<Twin>> notingFailures = chain -> {
             failedTries.add(tried.size() + 1);
             chain.run();
-            failedTries.remove(failedTries.size() - 1);
+            failedTries.removeLast();
         };
         Jqwik.Result first = run("fixedSeed", buggy(PRESET), notingFailures);
         List<List<String>> triedFirst = List.copyOf(tried);
@@ -450,7 +450,7 @@ class LockstepChainsTest {
 
     @Test
     void aPropertyThatRunsNoChainFails() {
-        assertThat(run("fixedSeed", buggy(PRESET), chain -> {}).failure()).contains("no step ran");
+        assertThat(run("fixedSeed", buggy(PRESET), _ -> {}).failure()).contains("no step ran");
     }
 
     @Test

@@ -138,7 +138,7 @@ class ReferenceSearchTest {
     }
 
     private static void search(SuitePart part, long seed) {
-        new SearchRunExecutor(op -> true, Integer.MAX_VALUE, FailureReport.DEFAULT_DIRECTORY)
+        new SearchRunExecutor(_ -> true, Integer.MAX_VALUE, FailureReport.DEFAULT_DIRECTORY)
                 .execute("testing " + part.text(), part.runs(seed));
     }
 

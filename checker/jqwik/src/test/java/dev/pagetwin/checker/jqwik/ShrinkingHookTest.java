@@ -172,7 +172,7 @@ class ShrinkingHookTest {
     }
 
     private static Consumer<Twin> requiring(BooleanSupplier condition) {
-        return twin -> assertThat(condition.getAsBoolean()).isTrue();
+        return _ -> assertThat(condition.getAsBoolean()).isTrue();
     }
 
     @Test

@@ -263,12 +263,12 @@ class UnrunHookTest {
 
     @Test
     void anActionThatNeverRunsFailsTheProperty() {
-        Action.Dependent<Twin> dependent = twin -> Arbitraries.just(LOOK);
+        Action.Dependent<Twin> dependent = _ -> Arbitraries.just(LOOK);
         LockstepChains running = CHAINS.withAction(100, Action.just(LOOK)).withAction(100, dependent);
         Sound.chains = running;
         assertThat(Jqwik.failuresOf(Sound.class, temp)).isEmpty();
 
-        Action<Twin> impossible = Action.<Twin>when(twin -> false).just(LOOK);
+        Action<Twin> impossible = Action.<Twin>when(_ -> false).just(LOOK);
         for (Action<Twin> idle : List.of(impossible, Action.<Twin>just(Transformer.noop()))) {
             Sound.chains = running.withAction(100, idle);
             assertThat(Jqwik.failuresOf(Sound.class, temp))
@@ -283,7 +283,7 @@ class UnrunHookTest {
     void theRunsOfAnActionInAnEarlierPropertyDoNotCount() {
         boolean[] isPossible = {true};
         Sound.chains =
-                CHAINS.withAction(100, Action.<Twin>when(twin -> isPossible[0]).just(LOOK));
+                CHAINS.withAction(100, Action.<Twin>when(_ -> isPossible[0]).just(LOOK));
         assertThat(Jqwik.failuresOf(Sound.class, temp)).isEmpty();
         isPossible[0] = false;
         assertThat(Jqwik.failuresOf(Sound.class, temp))
@@ -296,7 +296,7 @@ class UnrunHookTest {
     void anInvariantThatComesAfterTheRunFailsTheProperty() {
         Sound.body = chain -> {
             chain.run();
-            chain.withInvariant(twin -> {});
+            chain.withInvariant(_ -> {});
         };
         assertThat(Jqwik.failuresOf(Sound.class, temp))
                 .singleElement()
