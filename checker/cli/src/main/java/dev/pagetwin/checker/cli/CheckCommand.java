@@ -124,7 +124,7 @@ final class CheckCommand extends Command {
     }
 
     private RunResult compileAndSearch(RunContext context) {
-        Consumer<Path> ignoreSourceDirectories = directory -> {};
+        Consumer<Path> ignoreSourceDirectories = _ -> {};
         designOptions.compileIfJavaFile(context.progress(), ignoreSourceDirectories);
         return search(designOptions, context);
     }

@@ -89,7 +89,7 @@ final class DesignWatch {
             boolean allFilesWritten = command.root().outputErrors().isEmpty();
             exitCode = allFilesWritten ? code : ExitCode.BAD_INPUT;
             return true;
-        } catch (WatchRound.Cancelled e) {
+        } catch (WatchRound.Cancelled _) {
             return false;
         } catch (RuntimeException | Error e) {
             exitCode = Main.reportError(command.root(), command.err(), e);

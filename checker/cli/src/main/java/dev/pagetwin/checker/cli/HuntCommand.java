@@ -171,7 +171,7 @@ final class HuntCommand extends Command {
      */
     private Progress progressOfSearch(String label, long startNanos, Progress display) {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
-        return (activity, steps, maxSteps) -> {
+        return (_, steps, maxSteps) -> {
             String text = String.format(Locale.ROOT, "%s, %,d steps", label, steps);
             boolean stepsAreUnlimited = maxSteps == Long.MAX_VALUE;
             if (stepsAreUnlimited) {

@@ -88,8 +88,8 @@ public final class Main {
             parser.getCommandSpec().usageMessage().footer("", OldSpellings.LINUX_FOOTER);
         }
         parser.setUsageHelpWidth(Wrap.WIDTH);
-        parser.setParameterExceptionHandler((e, args) -> reportBadUsage(e));
-        parser.setExecutionExceptionHandler((e, command, parsed) -> reportError(root, command.getErr(), e));
+        parser.setParameterExceptionHandler((e, _) -> reportBadUsage(e));
+        parser.setExecutionExceptionHandler((e, command, _) -> reportError(root, command.getErr(), e));
         return parser;
     }
 

@@ -151,7 +151,7 @@ final class OldSpellings {
             Path file = CexFiles.resolveArgument(Path.of(fileName));
             // Inspect only a regular file, since reading a pipe would consume it.
             return Files.isRegularFile(file) && CexFiles.readUnparsed(file).hasSystemCalls();
-        } catch (BadInput | InvalidPathException e) {
+        } catch (BadInput | InvalidPathException _) {
             // The command itself will report the bad file when it runs.
             return false;
         }

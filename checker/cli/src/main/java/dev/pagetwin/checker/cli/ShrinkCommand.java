@@ -29,6 +29,6 @@ final class ShrinkCommand extends Command {
     @Override
     public Integer call() {
         Path input = shrinking.input(this);
-        return shrinking.run(this, input, context -> shrinking.onDesign(designs.loadIfSelected()));
+        return shrinking.run(this, input, _ -> shrinking.onDesign(designs.loadIfSelected()));
     }
 }

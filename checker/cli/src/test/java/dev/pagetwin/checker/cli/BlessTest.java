@@ -42,7 +42,7 @@ class BlessTest {
     private static String bless(long seed) {
         CliRun result = CliRun.of("hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
         assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);
-        String row = result.out().lines().filter(line -> line.startsWith(BUG)).reduce("", (a, b) -> b);
+        String row = result.out().lines().filter(line -> line.startsWith(BUG)).reduce("", (_, b) -> b);
         return row.replaceFirst(".*[a-z]  ", "");
     }
 

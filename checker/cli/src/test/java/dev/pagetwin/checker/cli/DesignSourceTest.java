@@ -125,7 +125,7 @@ class DesignSourceTest {
         Path library = write(
                 "lib/picocli/CommandLine.java",
                 "package picocli; public class CommandLine { public static void mine() {} }");
-        DesignSource compiled = DesignSource.compile(library, List.of(), directory -> {});
+        DesignSource compiled = DesignSource.compile(library, List.of(), _ -> {});
         Path design = write("BySlot.java", CORRECT.replace("saved.remove", "picocli.CommandLine.mine(); saved.remove"));
 
         CliRun run = CliRun.of("replay", STEPS, "--design", design, "--classpath", compiled.classes());

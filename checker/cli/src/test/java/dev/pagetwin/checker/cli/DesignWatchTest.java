@@ -241,7 +241,7 @@ class DesignWatchTest {
     }
 
     private void writeJar(Path jar, String source) throws IOException {
-        DesignSource compiled = DesignSource.compile(save(source), List.of(), directory -> {});
+        DesignSource compiled = DesignSource.compile(save(source), List.of(), _ -> {});
         Path whole = out.resolve("new.zip");
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(whole))) {
             zip.putNextEntry(new ZipEntry("example/BySlot.class"));

@@ -92,7 +92,7 @@ public record FrontEnds(Path temp) {
     /** An interrupt once the file has begun saves the time for shrinking. */
     private Verdict ofFile(Path file, Design design) {
         AtomicBoolean hasBegun = new AtomicBoolean();
-        RunContext context = context((activity, done, total) -> hasBegun.set(true), hasBegun::get);
+        RunContext context = context((_, _, _) -> hasBegun.set(true), hasBegun::get);
         return new FileCheck(design, Compare.REFINEMENT, context)
                 .run(List.of(file))
                 .tests()

@@ -110,7 +110,7 @@ class RunStepsTest {
         String text = Files.readString(original);
         String body = text.substring(text.indexOf("---\n"));
         Path file = Files.writeString(directory.resolve("a.steps"), needsSettings ? settings + body : body);
-        expect(ExitCode.PASS, OpText.of(cex.ops().get(cex.ops().size() - 1)), CliRun.of("replay", file));
+        expect(ExitCode.PASS, OpText.of(cex.ops().getLast()), CliRun.of("replay", file));
     }
 
     @Test

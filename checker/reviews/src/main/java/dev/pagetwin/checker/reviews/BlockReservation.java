@@ -173,7 +173,7 @@ public final class BlockReservation {
     static Region region(int start, int pages, int pagesPerBlock) {
         int dataPagesPerBlock = Region.RATIO * pagesPerBlock;
         // Round up.
-        int blocks = (pages + dataPagesPerBlock - 1) / dataPagesPerBlock;
+        int blocks = Math.ceilDiv(pages, dataPagesPerBlock);
         int tagStart = start + pages;
         int tagPages = blocks * pagesPerBlock;
         return new Region(start, pages, tagStart, tagPages, pagesPerBlock, Region.RATIO);

@@ -53,7 +53,7 @@ final class PresetSearcher {
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
                 new DesignInPreset(design, preset),
-                key -> searchExhaustively(searchSettings(design, preset), /* bug= */ null));
+                _ -> searchExhaustively(searchSettings(design, preset), /* bug= */ null));
     }
 
     /** Searches the bug's preset for that bug alone. */

@@ -104,13 +104,13 @@ public final class ReservationGrid {
         Map<Outcome, SortedSet<Integer>> outcomes = new LinkedHashMap<>();
         Set<Integer> seenOffsets = new HashSet<>();
         // Round the start up to a multiple of the allocation's size.
-        int firstAligned = (regionStart + pages - 1) / pages * pages;
+        int firstAligned = Math.ceilDiv(regionStart, pages) * pages;
         for (int first = firstAligned; first < end; first += pages) {
             int offset = (first - regionStart) % dataPagesPerBlock;
             boolean isNewOffset = seenOffsets.add(offset);
             if (isNewOffset) {
                 int position = offset / Region.RATIO;
-                outcomes.computeIfAbsent(outcomeOf(region, first, pages), key -> new TreeSet<>())
+                outcomes.computeIfAbsent(outcomeOf(region, first, pages), _ -> new TreeSet<>())
                         .add(position);
             }
         }

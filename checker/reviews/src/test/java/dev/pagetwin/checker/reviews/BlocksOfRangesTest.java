@@ -59,7 +59,7 @@ class BlocksOfRangesTest {
     @ParameterizedTest
     @CsvSource({"4, 1", "4, 2", "4, 3", "3, 2", "1, 1", "5, 4"})
     void otherRatiosMatchTheSpecification(int ratio, int block) {
-        Region region = new Region(3, 300, 303, roundUp((300 + ratio - 1) / ratio, block), block, ratio);
+        Region region = new Region(3, 300, 303, roundUp(Math.ceilDiv(300, ratio), block), block, ratio);
         for (int first = 3; first < 303; first++) {
             for (int pages = 1; first + pages <= 303 && pages <= 40; pages++) {
                 check(region, first, pages);

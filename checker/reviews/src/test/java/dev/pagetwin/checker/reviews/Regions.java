@@ -8,11 +8,11 @@ final class Regions {
 
     /** Data pages from a start on, and behind them just the blocks for their tags. */
     static Region region(int start, int pages, int block) {
-        int tagPages = roundUp((pages + Region.RATIO - 1) / Region.RATIO, block);
+        int tagPages = roundUp(Math.ceilDiv(pages, Region.RATIO), block);
         return new Region(start, pages, start + pages, tagPages, block, Region.RATIO);
     }
 
     static int roundUp(int number, int to) {
-        return (number + to - 1) / to * to;
+        return Math.ceilDiv(number, to) * to;
     }
 }

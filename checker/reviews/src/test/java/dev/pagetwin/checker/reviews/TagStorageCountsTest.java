@@ -47,7 +47,7 @@ class TagStorageCountsTest {
             }
             Blocks needed = Blocks.of(region, first, pages);
             for (int start : needed.starts()) {
-                users.computeIfAbsent(start, fresh -> new HashSet<>()).addAll(needed.users(start));
+                users.computeIfAbsent(start, _ -> new HashSet<>()).addAll(needed.users(start));
             }
         }
 

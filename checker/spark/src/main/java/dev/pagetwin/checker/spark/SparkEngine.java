@@ -166,16 +166,16 @@ public final class SparkEngine implements ClusterProvider {
         long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT_SETTING, "30s");
         try {
             spark.parallelize(List.of(0), /* numSlices= */ 1)
-                    .foreachAsync(unused -> {})
+                    .foreachAsync(_ -> {})
                     .get(seconds, TimeUnit.SECONDS);
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             throw new ClusterException("--master " + master + ": no executor has started after " + seconds
                     + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT_SETTING);
         } catch (ExecutionException | IllegalStateException e) {
             throw new ClusterException("--master " + master + ": the executors cannot start ("
                     + firstLine(Objects.requireNonNullElse(e.getCause(), e))
                     + "); see the workers' logs");
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new ClusterException("--master " + master + ": interrupted while waiting for an executor");
         }

@@ -67,8 +67,7 @@ class CountsOnSparkTest {
             throws IOException {
         PairModelSource recipe = recipe(question, bugId);
         assertThat(recipe.model().name()).isEqualTo(new PairModel(question).name());
-        return Exploration.run(
-                question, Options.defaults(), (model, options) -> cluster.explore(recipe, ProgressListener.NONE));
+        return Exploration.run(question, Options.defaults(), (_, _) -> cluster.explore(recipe, ProgressListener.NONE));
     }
 
     /** Swap, a large folio, contpte with its races, tag storage with its symmetry, and the specification alone. */

@@ -74,7 +74,7 @@ final class Standalone implements Closeable {
                 }
                 Thread.sleep(100);
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         throw new IllegalStateException("no executor to kill; see " + directory);

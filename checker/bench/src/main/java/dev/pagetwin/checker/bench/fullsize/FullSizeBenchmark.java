@@ -38,7 +38,7 @@ public final class FullSizeBenchmark {
     // twice as many virtual addresses (vas), so that mremap has a destination.
     private static final IntFunction<MemoryManager> PACKED =
             pages -> new PackedMemoryManager(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
-    private static final IntFunction<MemoryManager> PLAIN = pages -> new PlainKernel();
+    private static final IntFunction<MemoryManager> PLAIN = _ -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /** The CPU time of one run of an operation, and the heap that the memory manager holds after that run. */

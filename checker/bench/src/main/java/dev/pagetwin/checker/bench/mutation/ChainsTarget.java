@@ -62,7 +62,7 @@ final class ChainsTarget implements MutationTarget {
         try {
             chain.run();
             return null;
-        } catch (AssertionError e) {
+        } catch (AssertionError _) {
             // The chain lists the actions that have run, so its size is the number of the failing action.
             return "action " + chain.transformations().size();
         }

@@ -55,7 +55,7 @@ public final class MutationRun implements Callable<Integer> {
 
     public static void main(String[] args) {
         System.exit(new CommandLine(new MutationRun())
-                .setParameterExceptionHandler((e, arguments) -> reportAndReturn(ExitCode.BAD_INPUT, e.getMessage()))
+                .setParameterExceptionHandler((e, _) -> reportAndReturn(ExitCode.BAD_INPUT, e.getMessage()))
                 .execute(args));
     }
 

@@ -52,7 +52,7 @@ class MutationAnalysisTest {
     private MutationReport analyse(MutationTarget.Test test) throws IOException, ClassNotFoundException {
         MutationAnalysis analysis = new MutationAnalysis(mutants, this::redefine);
         IBundleCoverage coverage =
-                analysis.recordTests(() -> List.of(new MutationTarget.Group("group", List.of(test))), line -> {});
+                analysis.recordTests(() -> List.of(new MutationTarget.Group("group", List.of(test))), _ -> {});
         List<MutantResult> results = new ArrayList<>();
         analysis.testMutants(mutants.all(), 1, results::add);
         return new MutationReport(results, coverage, /* crashCountsAsKill= */ false);

@@ -44,10 +44,10 @@ final class StoreCosts {
     private record Store(String name, Maker maker) {}
 
     private static final List<Store> STORES = List.of(
-            new Store("slab", (tagBytes, pages, file) -> new SlabTagStore(tagBytes)),
-            new Store("compressed", (tagBytes, pages, file) -> new CompressedTagStore(tagBytes)),
+            new Store("slab", (tagBytes, _, _) -> new SlabTagStore(tagBytes)),
+            new Store("compressed", (tagBytes, _, _) -> new CompressedTagStore(tagBytes)),
             new Store("spilled", StoreCosts::spilled),
-            new Store("map", (tagBytes, pages, file) -> new MapTagStore(tagBytes)));
+            new Store("map", (tagBytes, _, _) -> new MapTagStore(tagBytes)));
 
     private static SavedTagStore spilled(int tagBytes, int pages, RecordFile file) {
         return new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, pages / 4, file);
@@ -173,7 +173,7 @@ final class StoreCosts {
             long after = System.nanoTime();
             stageNanos[round] += between - before;
             restoreNanos[round] += after - between;
-            tagStore.endPrefetches(key -> false);
+            tagStore.endPrefetches(_ -> false);
             for (int i = begin; i < end; i++) {
                 if (!Arrays.equals(out[i - begin], tags[page(i)])) {
                     throw new IllegalStateException("page " + page(i) + " was restored with wrong tags");

@@ -64,7 +64,7 @@ public final class Converters {
                 if (count >= 1) {
                     return count;
                 }
-            } catch (NumberFormatException e) {
+            } catch (NumberFormatException _) {
                 // Reported below, like a number that is too small.
             }
             throw new TypeConversionException("'" + text + "' is not a number (expected one from 1 on, such as 2)");
@@ -110,7 +110,7 @@ public final class Converters {
         public Long convert(String text) {
             try {
                 return Long.valueOf(text);
-            } catch (NumberFormatException e) {
+            } catch (NumberFormatException _) {
                 throw new TypeConversionException("'" + text + "' is not a seed (expected a whole number, such as 1)");
             }
         }

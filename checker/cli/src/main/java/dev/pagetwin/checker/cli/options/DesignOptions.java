@@ -161,7 +161,7 @@ public final class DesignOptions {
     }
 
     private DesignSource compileOnce(String designName) {
-        return compileOnce(designName, directory -> {});
+        return compileOnce(designName, _ -> {});
     }
 
     /** Closes the jars that were opened, and deletes the classes that were compiled. */

@@ -72,7 +72,7 @@ public final class Interrupt implements Stop {
                         .getMethod("handle", signalClass, handlerClass)
                         .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
-        } catch (ReflectiveOperationException e) {
+        } catch (ReflectiveOperationException _) {
             // Carry on without handlers. A signal then loses the partial results, but it cannot corrupt a report or a
             // counterexample, since those are written atomically.
         }

@@ -100,7 +100,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
                         err.flush();
                     }
                 }
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 // close() has stopped this thread.
                 return;
             }

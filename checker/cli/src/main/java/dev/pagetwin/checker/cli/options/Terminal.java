@@ -19,21 +19,9 @@ public final class Terminal {
         return PRESENT && (noColor == null || noColor.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
     }
 
-    /**
-     * Whether there is a terminal. Since Java 22 a console may exist without one, so this asks {@code isTerminal()}.
-     */
+    /** A console may exist without a terminal. */
     private static boolean isPresent() {
         Console console = System.console();
-        if (console == null) {
-            return false;
-        }
-        try {
-            Object answer = Console.class.getMethod("isTerminal").invoke(console);
-            return Boolean.TRUE.equals(answer);
-        } catch (NoSuchMethodException e) {
-            return true;
-        } catch (ReflectiveOperationException e) {
-            return false;
-        }
+        return console != null && console.isTerminal();
     }
 }

@@ -80,7 +80,7 @@ final class ChosenRun {
             throw new BadInput(FinishKeyword.WORD + " is not possible: nothing is in progress");
         }
         // The predicate could restrict the steps to those of one Linux release. Here every step is allowed.
-        FinishKeyword.finishCallsIn(run, /* release= */ op -> true);
+        FinishKeyword.finishCallsIn(run, /* release= */ _ -> true);
         requireWithinStepLimit();
     }
 

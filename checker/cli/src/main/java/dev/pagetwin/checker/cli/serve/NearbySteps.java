@@ -55,7 +55,7 @@ final class NearbySteps {
 
     private List<@Nullable Object> cachedValuesOf(OpKind.Arg arg) {
         String key = arg.name() + arg.type() + arg.nullable();
-        return valuesByArgument.computeIfAbsent(key, unused -> valuesOf(arg));
+        return valuesByArgument.computeIfAbsent(key, _ -> valuesOf(arg));
     }
 
     /**

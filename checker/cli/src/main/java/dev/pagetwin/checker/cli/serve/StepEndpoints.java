@@ -187,7 +187,7 @@ final class StepEndpoints {
     private boolean acquireSearchPermit() {
         try {
             return searchPermit.tryAcquire(SECONDS_TO_CANCEL, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -64,7 +64,7 @@ final class StepMoves implements Moves {
             // Then complete the system calls and page faults.
             run.takeStepsOf(machine -> finishingStep(goals, machine));
             // Last, complete a running swapoff. The predicate allows every step, whatever its Linux release.
-            FinishKeyword.finishCallsIn(run, /* release= */ step -> true);
+            FinishKeyword.finishCallsIn(run, /* release= */ _ -> true);
         }
 
         /**

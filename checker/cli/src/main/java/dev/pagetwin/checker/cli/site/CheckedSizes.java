@@ -63,7 +63,7 @@ final class CheckedSizes {
         // cont() is the number of PTEs in a contpte block, and regions() lists the regions of tag storage.
         addRow(table, "contpte", preset -> preset.bounds().cont() > 0);
         addRow(table, "tag storage", preset -> !preset.bounds().regions().isEmpty());
-        addRow(table, "anything", preset -> true);
+        addRow(table, "anything", _ -> true);
         return table;
     }
 

@@ -32,7 +32,7 @@ public final class OpHelp {
                 .map(value -> OpText.value(arg, value))
                 .toList();
         boolean isRange = values.size() > 2 && !arg.type().isEnum();
-        String text = isRange ? values.get(0) + ".." + values.get(values.size() - 1) : String.join("|", values);
+        String text = isRange ? values.getFirst() + ".." + values.getLast() : String.join("|", values);
         return text + (arg.nullable() ? "|none" : "");
     }
 }

@@ -83,7 +83,7 @@ public final class CommandsPage {
                 if (!option.hidden() && !option.usageHelp() && !option.versionHelp()) {
                     String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
                     owners.computeIfAbsent(
-                                    new Option(option.longestName() + value, meaning(option)), key -> new ArrayList<>())
+                                    new Option(option.longestName() + value, meaning(option)), _ -> new ArrayList<>())
                             .add(command.name());
                 }
             }

@@ -48,7 +48,7 @@ class ChosenRunTest {
     }
 
     private static NearestFailure search(ChosenRun run, long entries) {
-        return NearestFailure.search(run, PageSelector.select(run, ""), entries, progress -> {}, Stop.NEVER);
+        return NearestFailure.search(run, PageSelector.select(run, ""), entries, _ -> {}, Stop.NEVER);
     }
 
     @Test

@@ -93,7 +93,7 @@ class ServeInBrowserTest {
         Path file = null;
         for (int tries = 0; tries < 2_000 && (file == null || Files.size(file) == 0); tries++) {
             Thread.sleep(50);
-            File[] files = downloads.toFile().listFiles((directory, name) -> name.endsWith(".cex"));
+            File[] files = downloads.toFile().listFiles((_, name) -> name.endsWith(".cex"));
             file = files.length == 0 ? null : files[0].toPath();
         }
         assertThat(file).content().contains("fork.copy-pte");

@@ -30,7 +30,7 @@ class SpecPagesTest {
                 .extracting(row -> row.get(1))
                 .filteredOn(operation -> operation.contains("="))
                 .containsExactly("ldg = 1");
-        assertThat(rows.get(rows.size() - 1)).endsWith("free", "no saved tags");
+        assertThat(rows.getLast()).endsWith("free", "no saved tags");
     }
 
     @Test

@@ -82,7 +82,7 @@ public final class AtomicFile {
             return name.startsWith(prefix) && isAbandoned(name.substring(prefix.length()));
         })) {
             paths.forEach(AtomicFile::deleteQuietly);
-        } catch (IOException | DirectoryIteratorException e) {
+        } catch (IOException | DirectoryIteratorException _) {
             // Leftover files are harmless.
         }
     }
@@ -98,7 +98,7 @@ public final class AtomicFile {
     private static void deleteQuietly(Path temporary) {
         try {
             Files.deleteIfExists(temporary);
-        } catch (IOException e) {
+        } catch (IOException _) {
             // A later writer removes it, once the process that created it has ended.
         }
     }
@@ -106,7 +106,7 @@ public final class AtomicFile {
     private static void replace(Path from, Path to) throws IOException {
         try {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        } catch (AtomicMoveNotSupportedException e) {
+        } catch (AtomicMoveNotSupportedException _) {
             Files.move(from, to, StandardCopyOption.REPLACE_EXISTING);
         }
     }

@@ -73,7 +73,7 @@ public final class Subprocess {
                     .filter(line -> line.startsWith("E: ") || line.contains("error: "))
                     .findFirst()
                     .map(Result::tidy)
-                    .orElse(lines.isEmpty() ? "exit code " + code : lines.get(lines.size() - 1));
+                    .orElse(lines.isEmpty() ? "exit code " + code : lines.getLast());
         }
 
         /**
@@ -140,7 +140,7 @@ public final class Subprocess {
     private static void removeShutdownHook(Thread hook) {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException e) {
+        } catch (IllegalStateException _) {
             // The JVM is ending, and the hook has run or will.
             return;
         }

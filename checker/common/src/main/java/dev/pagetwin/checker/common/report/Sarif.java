@@ -162,7 +162,7 @@ public final class Sarif {
             if (Path.of(file).isAbsolute()) {
                 return Path.of(file).toUri().toString();
             }
-        } catch (InvalidPathException e) {
+        } catch (InvalidPathException _) {
             // The name is not a valid path on this machine, but can still be percent-encoded below.
         }
         StringBuilder uri = new StringBuilder();

@@ -78,16 +78,13 @@ public final class Output {
 
     /** The cause of an I/O error, without the file name. */
     public static String reason(IOException e) {
-        if (e instanceof NoSuchFileException) {
-            return "no such file";
-        }
-        if (e instanceof AccessDeniedException) {
-            return "permission denied";
-        }
-        if (e instanceof NotDirectoryException || e instanceof FileAlreadyExistsException) {
-            return "a file is in the way";
-        }
-        String reason = e instanceof FileSystemException f ? f.getReason() : e.getMessage();
+        String reason = switch (e) {
+            case NoSuchFileException _ -> "no such file";
+            case AccessDeniedException _ -> "permission denied";
+            case NotDirectoryException _, FileAlreadyExistsException _ -> "a file is in the way";
+            case FileSystemException other -> other.getReason();
+            default -> e.getMessage();
+        };
         return reason == null ? e.getClass().getSimpleName() : reason.toLowerCase(Locale.ROOT);
     }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 @FunctionalInterface
 public interface Progress {
     /** Ignores progress. */
-    Progress NONE = (activity, steps, max) -> {};
+    Progress NONE = (_, _, _) -> {};
 
     /**
      * @param activity a short label for the current work

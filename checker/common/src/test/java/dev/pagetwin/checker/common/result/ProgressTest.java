@@ -10,7 +10,7 @@ class ProgressTest {
     @Test
     void aStageStaysInItsRangeAndNeverFalls() {
         List<Long> percentages = new ArrayList<>();
-        Progress whole = (activity, steps, max) -> percentages.add(100 * steps / max);
+        Progress whole = (_, steps, max) -> percentages.add(100 * steps / max);
         Progress stage = whole.between(20, 60);
 
         stage.at("no limit yet", 7, 0);

@@ -27,7 +27,7 @@ final class PolicyMemory {
     }
 
     /** The filter that accepts every frame. */
-    static final FrameFilter ANY_FRAME = frame -> true;
+    static final FrameFilter ANY_FRAME = _ -> true;
 
     private final Core kernel;
 

@@ -46,7 +46,7 @@ final class TagStorageUsage {
             boolean canBeTagged = boot.region(page) != null;
             if (canBeTagged) {
                 dataPagesByBlock
-                        .computeIfAbsent(boot.block(page), block -> new ArrayList<>())
+                        .computeIfAbsent(boot.block(page), _ -> new ArrayList<>())
                         .add(page);
             }
         }

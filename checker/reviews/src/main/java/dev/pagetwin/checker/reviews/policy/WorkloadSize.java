@@ -48,7 +48,7 @@ public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int tick
     public int tagPages() {
         int dataPagesPerBlock = ratio * pagesPerBlock;
         // Round up.
-        int blocks = (dataPages + dataPagesPerBlock - 1) / dataPagesPerBlock;
+        int blocks = Math.ceilDiv(dataPages, dataPagesPerBlock);
         return blocks * pagesPerBlock;
     }
 

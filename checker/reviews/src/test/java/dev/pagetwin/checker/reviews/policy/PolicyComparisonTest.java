@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PolicyComparisonTest {
     private static final WorkloadSize SMALL = new WorkloadSize(48, 4, 1, 40);
     private static final PolicyComparison RAN =
-            PolicyComparison.runAll(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {});
+            PolicyComparison.runAll(SMALL, 1, (_, _, _) -> {}, Stop.NEVER, (_, _) -> {});
 
     private static PolicyMeasurement row(Workload workload, String policy) {
         return RAN.rows(workload).stream()
@@ -87,8 +87,8 @@ class PolicyComparisonTest {
     }
 
     private static String text(WorkloadSize size, long seed) {
-        PoliciesReport report = new PoliciesReport(PolicyComparison.runAll(
-                size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
+        PoliciesReport report =
+                new PoliciesReport(PolicyComparison.runAll(size, seed, (_, _, _) -> {}, Stop.NEVER, (_, _) -> {}));
         List<String> lines = new ArrayList<>(report.workloadLines(Workload.SERVICES, Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()

@@ -25,10 +25,10 @@ class ReviewReportTest {
                 .filter(concern -> concern.bug() != null && concern.bug().committedCounterexample() != null)
                 .toList();
         List<Concern> answered = new ArrayList<>();
-        ReviewAnswerer answers = new ReviewAnswerer(
-                question -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
+        ReviewAnswerer answers =
+                new ReviewAnswerer(_ -> fail("nothing may be searched"), () -> answered.size() >= committed.size());
         List<ReviewAnswerer.Answer> series =
-                answers.answerAll(review, review.postedSeries(), (concern, answer) -> answered.add(concern));
+                answers.answerAll(review, review.postedSeries(), (concern, _) -> answered.add(concern));
         assertThat(answered).startsWith(committed.toArray(Concern[]::new)).hasSameSizeAs(review.concerns());
         ReviewReport report = new ReviewReport(review, series, List.of(), List.of(), /* interrupted= */ true);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
@@ -40,8 +40,8 @@ class ReviewReportTest {
     @Test
     void anUndecidedProgressCheckCompletesNoAnswer() throws IOException {
         ExplorationResult undecided = EndlessRetry.explore();
-        assertThat(new ReviewAnswerer(question -> undecided, Stop.NEVER)
-                        .checkAlternative(Review.ALL.get(0), Designs.reference(), answer -> {}))
+        assertThat(new ReviewAnswerer(_ -> undecided, Stop.NEVER)
+                        .checkAlternative(Review.ALL.get(0), Designs.reference(), _ -> {}))
                 .isNotEmpty()
                 .noneMatch(ReviewAnswerer.Answer::isComplete);
     }
