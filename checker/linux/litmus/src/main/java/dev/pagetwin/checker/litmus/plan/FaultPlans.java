@@ -126,20 +126,14 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     /** Chooses the handler by the kind of PTE, as {@code handle_pte_fault} does. */
     private Plan handleFault(Machine m, Vma vma) {
         Pte pte = m.mm(mm).ptes().get(va);
-        if (pte == null) {
-            return faultOnEmptyPte(vma);
-        }
-        if (pte instanceof Pte.Migration) {
-            return WAIT;
-        }
-        if (pte instanceof Pte.Swap) {
-            return new SwapInPlans(mm, va, write, sizes, afterFailedAllocation).anonymousFault();
-        }
-        // The PTE is present, so this is a write to a read-only page.
-        if (pte instanceof Pte.Zero) {
-            return Allocation.withFreePage(page -> new ZeroPage.Cow(mm, va, page), afterFailedAllocation);
-        }
-        return copyOnWrite(m);
+        return switch (pte) {
+            case null -> faultOnEmptyPte(vma);
+            case Pte.Migration _ -> WAIT;
+            case Pte.Swap _ -> new SwapInPlans(mm, va, write, sizes, afterFailedAllocation).anonymousFault();
+            // In the last two cases the PTE is present, so this is a write to a read-only page.
+            case Pte.Zero _ -> Allocation.withFreePage(page -> new ZeroPage.Cow(mm, va, page), afterFailedAllocation);
+            case Pte.Present _ -> copyOnWrite(m);
+        };
     }
 
     private Plan faultOnEmptyPte(Vma vma) {

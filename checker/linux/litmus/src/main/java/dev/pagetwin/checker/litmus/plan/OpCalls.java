@@ -45,58 +45,46 @@ public final class OpCalls {
      * steps, and for some operations that do begin a call, such as {@code Mremap}.
      */
     public static @Nullable Call of(Op op) {
-        if (op instanceof Load o) {
-            return callOn(CallType.LOAD, o.mm(), o.va(), /* len= */ 1);
-        } else if (op instanceof Ldg o) {
-            return callOn(CallType.LDG, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
-        } else if (op instanceof Store o) {
-            return callOn(CallType.STORE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
-        } else if (op instanceof Stg o) {
-            return callOn(CallType.STG, o.mm(), o.va(), /* len= */ 1)
-                    .with(Arg.GRANULE, o.granule())
-                    .with(Arg.TAG, o.tag());
-        } else if (op instanceof Ptrace.Peek o) {
-            return callOn(CallType.PTRACE_PEEK, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
-        } else if (op instanceof Ptrace.Poke o) {
-            return callOn(CallType.PTRACE_POKE, o.mm(), o.va(), /* len= */ 1)
-                    .with(Arg.GRANULE, o.granule())
-                    .with(Arg.TAG, o.tag());
-        } else if (op instanceof GupWrite o) {
-            return callOn(CallType.VM_WRITE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
-        } else if (op instanceof Dma o) {
-            return callOn(CallType.DMA, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
-        }
-        return systemCall(op);
+        return switch (op) {
+            case Load o -> callOn(CallType.LOAD, o.mm(), o.va(), /* len= */ 1);
+            case Ldg o -> callOn(CallType.LDG, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
+            case Store o -> callOn(CallType.STORE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
+            case Stg o ->
+                callOn(CallType.STG, o.mm(), o.va(), /* len= */ 1)
+                        .with(Arg.GRANULE, o.granule())
+                        .with(Arg.TAG, o.tag());
+            case Ptrace.Peek o ->
+                callOn(CallType.PTRACE_PEEK, o.mm(), o.va(), /* len= */ 1).with(Arg.GRANULE, o.granule());
+            case Ptrace.Poke o ->
+                callOn(CallType.PTRACE_POKE, o.mm(), o.va(), /* len= */ 1)
+                        .with(Arg.GRANULE, o.granule())
+                        .with(Arg.TAG, o.tag());
+            case GupWrite o ->
+                callOn(CallType.VM_WRITE, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
+            case Dma o -> callOn(CallType.DMA, o.mm(), o.va(), /* len= */ 1).with(Arg.DATA, o.data());
+            default -> systemCall(op);
+        };
     }
 
     private static @Nullable Call systemCall(Op op) {
-        if (op instanceof Mmap o) {
-            return withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte());
-        } else if (op instanceof Shmem.Mmap o) {
-            return withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte())
-                    .with(Arg.MAP, "shared")
-                    .with(Arg.OFF, o.off().index());
-        } else if (op instanceof Munmap o) {
-            return callOn(CallType.MUNMAP, o.mm(), o.va(), o.len());
-        } else if (op instanceof Mprotect o) {
-            return withProtection(callOn(CallType.MPROTECT, o.mm(), o.va(), o.len()), o.prot(), o.mte());
-        } else if (op instanceof Madvise o && o.advice() == Advice.DONTNEED) {
-            return callOn(CallType.DONTNEED, o.mm(), o.va(), o.len());
-        } else if (op instanceof MadviseFork o) {
-            return callOn(CallType.valueOf(o.advice().name()), o.mm(), o.va(), o.len());
-        } else if (op instanceof Mlock o) {
-            return callOn(CallType.MLOCK, o.mm(), o.va(), o.len());
-        } else if (op instanceof Munlock o) {
-            return callOn(CallType.MUNLOCK, o.mm(), o.va(), o.len());
-        } else if (op instanceof LazyFree.Mark o) {
-            return callOn(CallType.FREE, o.mm(), o.va(), /* len= */ 1);
-        } else if (op instanceof Fork o) {
-            return callOfProcess(CallType.FORK, o.mm())
-                    .with(Arg.CHILD, o.child().index());
-        } else if (op instanceof Exit o) {
-            return callOfProcess(CallType.EXIT, o.mm());
-        }
-        return null;
+        return switch (op) {
+            case Mmap o -> withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte());
+            case Shmem.Mmap o ->
+                withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte())
+                        .with(Arg.MAP, "shared")
+                        .with(Arg.OFF, o.off().index());
+            case Munmap o -> callOn(CallType.MUNMAP, o.mm(), o.va(), o.len());
+            case Mprotect o -> withProtection(callOn(CallType.MPROTECT, o.mm(), o.va(), o.len()), o.prot(), o.mte());
+            case Madvise o when o.advice() == Advice.DONTNEED -> callOn(CallType.DONTNEED, o.mm(), o.va(), o.len());
+            case MadviseFork o -> callOn(CallType.valueOf(o.advice().name()), o.mm(), o.va(), o.len());
+            case Mlock o -> callOn(CallType.MLOCK, o.mm(), o.va(), o.len());
+            case Munlock o -> callOn(CallType.MUNLOCK, o.mm(), o.va(), o.len());
+            case LazyFree.Mark o -> callOn(CallType.FREE, o.mm(), o.va(), /* len= */ 1);
+            case Fork o ->
+                callOfProcess(CallType.FORK, o.mm()).with(Arg.CHILD, o.child().index());
+            case Exit o -> callOfProcess(CallType.EXIT, o.mm());
+            default -> null;
+        };
     }
 
     /** A call that takes no range. The address and the length are only placeholders. */

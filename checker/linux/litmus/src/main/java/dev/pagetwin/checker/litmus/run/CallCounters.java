@@ -79,35 +79,33 @@ final class CallCounters {
 
     /** Counts an operation that has succeeded. */
     void count(Op op, Machine before, Machine after) {
-        // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
-        if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
-            String counter =
-                    ReclaimPlans.isZeroFilled(before, write.page()) ? ZERO_FILLED_PAGES_SWAPPED : PAGES_WRITTEN;
-            countFolio(counter, before, write.page());
-        } else if (op instanceof Migrate.Move move) {
-            countFolio(PAGES_MIGRATED, before, move.page());
-        } else if (op instanceof SwapIn.Read read) {
-            countRead(after, read.page());
-        } else if (op instanceof LargeSwapIn.Read read) {
-            countRead(after, read.page());
-        } else if (op instanceof Readahead read) {
-            countRead(after, read.page());
-        } else if (op instanceof Willneed read) {
-            countRead(after, read.page());
-        } else if (op instanceof Cow.Map) {
-            counters.merge(COPIES, 1, Integer::sum);
-        } else if (op instanceof Cow.Reuse || op instanceof LargeReuse) {
-            counters.merge(PAGES_REUSED, 1, Integer::sum);
-            if (hasSwappedIn) {
-                // Linux 6.12 may make the page exclusive in the swap fault itself, and then counts no reuse.
-                unknownCounters.add(PAGES_REUSED);
+        switch (op) {
+            // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
+            case Reclaim.Writeback write
+            when after.slotOf(write.page()) != null -> {
+                String counter =
+                        ReclaimPlans.isZeroFilled(before, write.page()) ? ZERO_FILLED_PAGES_SWAPPED : PAGES_WRITTEN;
+                countFolio(counter, before, write.page());
             }
-        } else if (op instanceof SwapIn.Lookup) {
-            hasSwappedIn = true;
-        } else if (op instanceof Storage.Map) {
-            // The access has faulted because its page had no memory for tags yet. The model cannot tell how many faults
-            // Linux takes for that.
-            unknownCounters.add(FAULTS);
+            case Migrate.Move move -> countFolio(PAGES_MIGRATED, before, move.page());
+            case SwapIn.Read read -> countRead(after, read.page());
+            case LargeSwapIn.Read read -> countRead(after, read.page());
+            case Readahead read -> countRead(after, read.page());
+            case Willneed read -> countRead(after, read.page());
+            case Cow.Map _ -> counters.merge(COPIES, 1, Integer::sum);
+            case Cow.Reuse _, LargeReuse _ -> {
+                counters.merge(PAGES_REUSED, 1, Integer::sum);
+                if (hasSwappedIn) {
+                    // Linux 6.12 may make the page exclusive in the swap fault itself, and then counts no reuse.
+                    unknownCounters.add(PAGES_REUSED);
+                }
+            }
+            case SwapIn.Lookup _ -> hasSwappedIn = true;
+            case Storage.Map _ ->
+                // The access has faulted because its page had no memory for tags yet. The model cannot tell how many
+                // faults Linux takes for that.
+                unknownCounters.add(FAULTS);
+            default -> {}
         }
     }
 

@@ -69,18 +69,16 @@ final class VmaAdvice {
     }
 
     private boolean newFolioSpansBoundary(Op op, Machine m) {
-        if (op instanceof Large.Fault fault) {
-            return folioSpansBoundary(fault.va(), fault.order());
-        }
-        if (op instanceof LargeSwapIn.Read read) {
-            SwappingIn faultInProgress = m.call(read.mm(), SwappingIn.class);
-            return folioSpansBoundary(faultInProgress.va(), read.order());
-        }
         int largestOrder = m.bounds().order();
-        if (op instanceof Pmd.Fault fault) {
-            return folioSpansBoundary(fault.va(), largestOrder);
-        }
-        return folioSpansBoundary(((Collapse) op).va(), largestOrder);
+        return switch (op) {
+            case Large.Fault fault -> folioSpansBoundary(fault.va(), fault.order());
+            case LargeSwapIn.Read read -> {
+                SwappingIn faultInProgress = m.call(read.mm(), SwappingIn.class);
+                yield folioSpansBoundary(faultInProgress.va(), read.order());
+            }
+            case Pmd.Fault fault -> folioSpansBoundary(fault.va(), largestOrder);
+            default -> folioSpansBoundary(((Collapse) op).va(), largestOrder);
+        };
     }
 
     /** Whether there is a boundary inside the aligned folio of this order that contains {@code va}. */

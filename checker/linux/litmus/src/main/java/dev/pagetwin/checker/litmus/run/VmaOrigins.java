@@ -50,12 +50,11 @@ final class VmaOrigins {
 
     /** Updates the origins after an operation that has succeeded. */
     void afterStep(Op op, Machine before) throws UnsupportedByModel {
-        if (op instanceof Mmap mmap) {
-            afterMmap(mmap, before);
-        } else if (op instanceof Mremap mremap) {
-            afterMremap(mremap, before);
-        } else if (op instanceof Fork fork) {
-            afterFork(fork, before);
+        switch (op) {
+            case Mmap mmap -> afterMmap(mmap, before);
+            case Mremap mremap -> afterMremap(mremap, before);
+            case Fork fork -> afterFork(fork, before);
+            default -> {}
         }
     }
 

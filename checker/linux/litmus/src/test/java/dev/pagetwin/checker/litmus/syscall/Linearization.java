@@ -49,33 +49,31 @@ final class Linearization {
     }
 
     private static List<Call> withoutOwnCall(Op op, Machine m) {
-        if (op instanceof Smmu.Store o) {
-            return write(m, call(CallType.STORE, o.mm(), o.va()).with(Arg.DATA, o.data()));
-        } else if (op instanceof TagRange o) {
-            return write(m, tagRange(o, m.bounds().granules()));
-        } else if (op instanceof TagHeap o) {
-            byte[] tags = HeapTags.of(m.bounds().granules(), o.objects(), o.tag());
-            return IntStream.range(0, tags.length)
-                    .mapToObj(granule -> call(CallType.STG, o.mm(), o.va())
-                            .with(Arg.GRANULE, granule)
-                            .with(Arg.TAG, tags[granule]))
-                    .flatMap(stg -> write(m, stg).stream())
-                    .toList();
-        } else if (op instanceof Mremap o) {
-            return mremap(o);
-        } else if (op instanceof dev.pagetwin.spec.op.vma.Madvise o) {
-            return pages(
-                    call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof ReplaceFolio o) {
-            return List.of(call(CallType.DONTNEED, o.mm(), o.va()).with(Arg.LEN, 1 << o.order()));
-        } else if (op instanceof Batch.Free o) {
-            return List.of(call(CallType.FREE, o.mm(), o.va())
-                    .with(Arg.LEN, m.folio(m.mm(o.mm()).page(o.va())).pages()));
-        } else if (op instanceof Punch o) {
-            return List.of(call(CallType.PUNCH, m.mms().keys().get(0), Va.of(0))
-                    .with(Arg.OFF, o.off().index()));
-        }
-        return List.of();
+        return switch (op) {
+            case Smmu.Store o -> write(m, call(CallType.STORE, o.mm(), o.va()).with(Arg.DATA, o.data()));
+            case TagRange o -> write(m, tagRange(o, m.bounds().granules()));
+            case TagHeap o -> {
+                byte[] tags = HeapTags.of(m.bounds().granules(), o.objects(), o.tag());
+                yield IntStream.range(0, tags.length)
+                        .mapToObj(granule -> call(CallType.STG, o.mm(), o.va())
+                                .with(Arg.GRANULE, granule)
+                                .with(Arg.TAG, tags[granule]))
+                        .flatMap(stg -> write(m, stg).stream())
+                        .toList();
+            }
+            case Mremap o -> mremap(o);
+            case dev.pagetwin.spec.op.vma.Madvise o ->
+                pages(call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
+            case ReplaceFolio o ->
+                List.of(call(CallType.DONTNEED, o.mm(), o.va()).with(Arg.LEN, 1 << o.order()));
+            case Batch.Free o ->
+                List.of(call(CallType.FREE, o.mm(), o.va())
+                        .with(Arg.LEN, m.folio(m.mm(o.mm()).page(o.va())).pages()));
+            case Punch o ->
+                List.of(call(CallType.PUNCH, m.mms().keys().get(0), Va.of(0))
+                        .with(Arg.OFF, o.off().index()));
+            default -> List.of();
+        };
     }
 
     /** A failed fork is a child that exits. A failed mremap moves back the pages that it has moved. */

@@ -33,15 +33,17 @@ public final class TriageLog {
     }
 
     private static String line(Attempt attempt) {
-        if (attempt instanceof Attempt.Repeat repeat) {
-            return "from the initial state: " + (repeat.failsAgain() ? "fails again" : "does not repeat");
-        }
-        if (attempt instanceof Attempt.Shrink shrink) {
-            return "shrinking: from " + Phrases.count(shrink.callsBefore(), "call") + " to " + shrink.callsAfter();
-        }
-        Attempt.OnBase onBase = (Attempt.OnBase) attempt;
-        String variants = onBase.variants() == 0 ? "" : " (" + Phrases.count(onBase.variants(), "variant") + ")";
-        return "base, " + question(onBase.question()) + variants + ": " + answer(onBase.answer());
+        return switch (attempt) {
+            case Attempt.Repeat(boolean failsAgain) ->
+                "from the initial state: " + (failsAgain ? "fails again" : "does not repeat");
+            case Attempt.Shrink(int callsBefore, int callsAfter) ->
+                "shrinking: from " + Phrases.count(callsBefore, "call") + " to " + callsAfter;
+            case Attempt.OnBase onBase -> {
+                String variants =
+                        onBase.variants() == 0 ? "" : " (" + Phrases.count(onBase.variants(), "variant") + ")";
+                yield "base, " + question(onBase.question()) + variants + ": " + answer(onBase.answer());
+            }
+        };
     }
 
     /** Says what was tried on the base. A "nearby" program has one call added, dropped, moved or narrowed. */

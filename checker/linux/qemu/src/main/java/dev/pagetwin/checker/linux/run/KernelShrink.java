@@ -62,8 +62,8 @@ public record KernelShrink(KernelRun run) {
                     run.features(),
                     run.context().stop(),
                     original,
-                    /* isAcceptable= */ smaller -> true,
-                    /* looksKnown= */ smaller -> false);
+                    /* isAcceptable= */ _ -> true,
+                    /* looksKnown= */ _ -> false);
         }
         if (hasBase) {
             run.summary().note(Topic.BASE, describeBase(judgement));
@@ -73,13 +73,11 @@ public record KernelShrink(KernelRun run) {
 
     /** Says whether the base has a failure too, as a line of the summary. */
     private static String describeBase(Judgement judgement) {
-        if (judgement instanceof Judgement.Known known) {
-            return known.rule().text();
-        }
-        if (judgement instanceof Judgement.Unconfirmed unconfirmed) {
-            return unconfirmed.why().text();
-        }
-        return "does not have this failure";
+        return switch (judgement) {
+            case Judgement.Known known -> known.rule().text();
+            case Judgement.Unconfirmed unconfirmed -> unconfirmed.why().text();
+            case Judgement.New _ -> "does not have this failure";
+        };
     }
 
     /** Writes the shrunk counterexample under the name of {@code inputFile}, and reports how many calls are left. */

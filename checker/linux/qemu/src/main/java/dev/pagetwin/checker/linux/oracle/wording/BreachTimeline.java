@@ -83,32 +83,36 @@ public final class BreachTimeline {
         addStore();
         Invalidated flush = breach.flush();
         addEvent(flush, phrases.describeShortfall(flushDefect, flush), table, staleTlb);
-        if (tooEarly instanceof Stored second) {
-            addSecondStore(second, /* staleEntry= */ store.was());
-        } else if (tooEarly instanceof TagsFilled tags) {
-            addLateTags(tags);
-        } else {
-            addEvent(tooEarly, describeEventThatNeededFlush(tooEarly), table, staleTlb);
+        switch (tooEarly) {
+            case Stored second -> addSecondStore(second, /* staleEntry= */ store.was());
+            case TagsFilled tags -> addLateTags(tags);
+            case null, default -> addEvent(tooEarly, describeEventThatNeededFlush(tooEarly), table, staleTlb);
         }
     }
 
     /** The timelines of the rules that need no flush. These rules are about tags and dirty bits. */
     private void listWithoutFlush(@Nullable MmuEvent otherEvent) {
-        if (otherEvent instanceof Filled fill) {
-            addEventWithoutStaleTlb(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", store.was());
-            addStore();
-        } else if (otherEvent instanceof TagsFilled tags && breach.rule() == MmuRule.BARRIER_AFTER_TAGS) {
-            String description = "frame " + hex(tags.frame()) + " gets tags, and no barrier follows";
-            addEventWithoutStaleTlb(tags, description, store.was());
-            addStore();
-        } else if (otherEvent instanceof TagsFilled tags) {
-            addStore();
-            addLateTags(tags);
-        } else if (otherEvent instanceof Stored second) {
-            addStore();
-            addSecondStore(second, /* staleEntry= */ null);
-        } else {
-            addStore();
+        switch (otherEvent) {
+            case Filled fill -> {
+                addEventWithoutStaleTlb(
+                        fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", store.was());
+                addStore();
+            }
+            case TagsFilled tags
+            when breach.rule() == MmuRule.BARRIER_AFTER_TAGS -> {
+                String description = "frame " + hex(tags.frame()) + " gets tags, and no barrier follows";
+                addEventWithoutStaleTlb(tags, description, store.was());
+                addStore();
+            }
+            case TagsFilled tags -> {
+                addStore();
+                addLateTags(tags);
+            }
+            case Stored second -> {
+                addStore();
+                addSecondStore(second, /* staleEntry= */ null);
+            }
+            case null, default -> addStore();
         }
     }
 
@@ -141,18 +145,15 @@ public final class BreachTimeline {
     }
 
     private String describeEventThatNeededFlush(@Nullable MmuEvent event) {
-        if (event instanceof Filled fill) {
-            return "frame " + hex(fill.frame()) + " gets new data";
-        }
-        if (event instanceof MmuEvent.Recycled freed) {
-            return "frame " + hex(freed.frame()) + " is freed";
-        }
-        if (event instanceof MmuEvent.Idle) {
-            return "the thread sleeps";
-        }
-        return breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED
-                ? "another thread revokes access and returns to user space"
-                : "the thread returns to user space";
+        return switch (event) {
+            case Filled fill -> "frame " + hex(fill.frame()) + " gets new data";
+            case MmuEvent.Recycled freed -> "frame " + hex(freed.frame()) + " is freed";
+            case MmuEvent.Idle _ -> "the thread sleeps";
+            case null, default ->
+                breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED
+                        ? "another thread revokes access and returns to user space"
+                        : "the thread returns to user space";
+        };
     }
 
     private void addEvent(@Nullable MmuEvent event, String description, String table, List<TlbEntry> tlb) {

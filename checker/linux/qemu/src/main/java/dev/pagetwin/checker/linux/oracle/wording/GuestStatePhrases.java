@@ -14,6 +14,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Describes the mappings, frames and swap slots of a real kernel, for the message about a broken invariant. An example
@@ -38,27 +39,27 @@ public final class GuestStatePhrases {
         // checks.broken() lists the places at which the invariant does not hold. A place is a list of ids, such as a
         // process and an address. The last id names the object.
         List<Object> place = checks.broken().get(0).parts();
-        Object id = place.isEmpty() ? null : place.get(place.size() - 1);
-        if (id instanceof Va va) {
-            return describe(guest.mappings().get(va.index()));
-        }
-        if (id instanceof Pfn pfn) {
-            return describe(guest.frames().get(pfn.index()));
-        }
-        if (id instanceof SlotId slot) {
-            return describe(guest.slots().get(slot.index()));
-        }
-        if (id instanceof Offset offset) {
-            // An offset is a position in the specification's only file. The copy puts the guest's frames into that
-            // file, and the swap slots after them: with 3 frames, offset 2 is frame 2 and offset 3 is slot 0. If the
-            // guest has no frame, a placeholder takes offset 0.
-            int firstSlotOffset = Math.max(1, guest.frames().size());
-            return offset.index() < firstSlotOffset
-                    ? describe(guest.frames().get(offset.index()))
-                    : describe(guest.slots().get(offset.index() - firstSlotOffset));
-        }
-        // One case remains: a free swap slot that still has the saved MTE tags of its page. There the id is a string,
-        // the name of the slot.
+        Object id = place.isEmpty() ? null : place.getLast();
+        return switch (id) {
+            case Va va -> describe(guest.mappings().get(va.index()));
+            case Pfn pfn -> describe(guest.frames().get(pfn.index()));
+            case SlotId slot -> describe(guest.slots().get(slot.index()));
+            case Offset offset -> {
+                // An offset is a position in the specification's only file. The copy puts the guest's frames into that
+                // file, and the swap slots after them: with 3 frames, offset 2 is frame 2 and offset 3 is slot 0. If
+                // the guest has no frame, a placeholder takes offset 0.
+                int firstSlotOffset = Math.max(1, guest.frames().size());
+                yield offset.index() < firstSlotOffset
+                        ? describe(guest.frames().get(offset.index()))
+                        : describe(guest.slots().get(offset.index() - firstSlotOffset));
+            }
+            // One case remains: a free swap slot that still has the saved MTE tags of its page. There the id is a
+            // string, the name of the slot.
+            case null, default -> describeSlotNamed(id);
+        };
+    }
+
+    private String describeSlotNamed(@Nullable Object id) {
         for (int i = 0; i < guest.slots().size(); i++) {
             if (SlotId.of(i).toString().equals(id)) {
                 return describe(guest.slots().get(i));

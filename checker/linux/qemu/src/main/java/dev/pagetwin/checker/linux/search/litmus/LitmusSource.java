@@ -70,15 +70,13 @@ final class LitmusSource implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         Litmus.Case testCase = queue.finishOldestJob();
-        if (job instanceof InjectionCount count) {
-            learnInjections(testCase, count, result);
-        } else if (job instanceof Profiling profiling) {
-            learnPreemptionPoints(testCase, profiling.variant(), result);
-        } else if (job instanceof Schedules schedules) {
-            learnOutcomes(testCase, schedules, result);
-        } else {
-            // The job was a leak check.
-            results.addJob(testCase, result);
+        switch (job) {
+            case InjectionCount count -> learnInjections(testCase, count, result);
+            case Profiling profiling -> learnPreemptionPoints(testCase, profiling.variant(), result);
+            case Schedules schedules -> learnOutcomes(testCase, schedules, result);
+            default ->
+                // The job was a leak check.
+                results.addJob(testCase, result);
         }
         listener.accept(result);
     }

@@ -61,17 +61,20 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
      * @throws Runner.Crash if a kernel does not boot
      */
     public Result replay(KernelInput input, Code codeOfInterest) {
-        if (input instanceof KernelInput.Steps steps) {
-            StepReplay.Result result = StepReplay.replay(runner, features, steps.cex());
-            Finding finding = result.finding();
-            return new Result(result.end(), result.message(), finding == null ? List.of() : List.of(finding));
-        }
-        KernelCex cex = ((KernelInput.Calls) input).cex();
-        String missing = missingRequirement(cex);
-        if (missing != null) {
-            return new Result(ReplayEnd.NOT_APPLICABLE, "needs " + missing);
-        }
-        return replayCalls(cex, codeOfInterest);
+        return switch (input) {
+            case KernelInput.Steps steps -> {
+                StepReplay.Result result = StepReplay.replay(runner, features, steps.cex());
+                Finding finding = result.finding();
+                yield new Result(result.end(), result.message(), finding == null ? List.of() : List.of(finding));
+            }
+            case KernelInput.Calls calls -> {
+                String missing = missingRequirement(calls.cex());
+                if (missing != null) {
+                    yield new Result(ReplayEnd.NOT_APPLICABLE, "needs " + missing);
+                }
+                yield replayCalls(calls.cex(), codeOfInterest);
+            }
+        };
     }
 
     /** A feature that a counterexample needs and this kernel lacks, or null. */
@@ -91,7 +94,7 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
         List<Finding> failures = new ArrayList<>(replay.failures());
         Finding regression = findRegression(recorded, replay.outcomeAsRecorded());
         if (regression != null) {
-            failures.add(0, regression);
+            failures.addFirst(regression);
         }
         String otherTimingsNote = replay.variantsTried() == 0
                 ? ""
@@ -108,14 +111,16 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
      *     counterexample as SKIP
      */
     public List<Program> programs(KernelInput input) {
-        if (input instanceof KernelInput.Calls calls) {
-            return calls.cex().finding().programs();
-        }
-        try {
-            return List.of(Translator.translate(((KernelInput.Steps) input).cex(), features));
-        } catch (Untranslatable e) {
-            throw new IllegalArgumentException(input.name() + " is a SKIP", e);
-        }
+        return switch (input) {
+            case KernelInput.Calls calls -> calls.cex().finding().programs();
+            case KernelInput.Steps steps -> {
+                try {
+                    yield List.of(Translator.translate(steps.cex(), features));
+                } catch (Untranslatable e) {
+                    throw new IllegalArgumentException(input.name() + " is a SKIP", e);
+                }
+            }
+        };
     }
 
     /** Returns a regression that the recorded programs show, or null if there is none. */

@@ -97,47 +97,35 @@ record DirectCalls(Script script, Bounds bounds) {
 
     /** Returns an access that causes the page fault of a step, or null if the step is no such fault. */
     private @Nullable Call forPageFault(Op op) {
-        if (op instanceof ZeroPage.Fault fault) {
-            return onPage(CallType.READ, fault.mm(), fault.va());
-        } else if (op instanceof SwapIn.Lookup fault) {
-            return onPage(CallType.READ, fault.mm(), fault.va());
-        } else if (op instanceof Shmem.Lookup fault) {
-            return onPage(CallType.READ, fault.mm(), fault.va());
-        } else if (op instanceof Shmem.Fault fault) {
-            return onPage(fault.write() ? CallType.POPULATE_WRITE : CallType.READ, fault.mm(), fault.va());
-        } else if (op instanceof Cow.Reuse fault) {
-            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
-        } else if (op instanceof Cow.Copy fault) {
-            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
-        } else if (op instanceof ZeroPage.Cow fault) {
-            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
-        } else if (op instanceof LargeReuse fault) {
-            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
-        } else if (op instanceof Pmd.Reuse fault) {
-            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
-        }
-        return null;
+        return switch (op) {
+            case ZeroPage.Fault fault -> onPage(CallType.READ, fault.mm(), fault.va());
+            case SwapIn.Lookup fault -> onPage(CallType.READ, fault.mm(), fault.va());
+            case Shmem.Lookup fault -> onPage(CallType.READ, fault.mm(), fault.va());
+            case Shmem.Fault fault ->
+                onPage(fault.write() ? CallType.POPULATE_WRITE : CallType.READ, fault.mm(), fault.va());
+            case Cow.Reuse fault -> onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            case Cow.Copy fault -> onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            case ZeroPage.Cow fault -> onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            case LargeReuse fault -> onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            case Pmd.Reuse fault -> onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            default -> null;
+        };
     }
 
     private @Nullable Call forOtherStep(Op op) {
-        if (op instanceof Madvise step) {
-            // This is MADV_PAGEOUT, since OpCalls has handled MADV_DONTNEED. In the model it is only a hint, and
-            // separate steps do the reclaim. So it becomes MADV_COLD, which does not reclaim the pages either.
-            return script.callOn(CallType.COLD, step.mm(), step.va(), step.len());
-        } else if (op instanceof Willneed step) {
-            return onPage(CallType.WILLNEED, step.mm(), step.va());
-        } else if (op instanceof Pin step) {
-            return onPage(CallType.PIN, step.mm(), step.va());
-        } else if (op instanceof Unpin step) {
-            return onPage(CallType.UNPIN, step.mm(), step.va());
-        } else if (op instanceof Punch step) {
-            return onFilePage(CallType.PUNCH, step.off());
-        } else if (op instanceof Shmem.Add step) {
-            return onFilePage(CallType.FILE_WRITE, step.off());
-        } else if (op instanceof Swapoff) {
-            return script.callByAnyProcess(CallType.SWAPOFF);
-        }
-        return null;
+        return switch (op) {
+            case Madvise step ->
+                // This is MADV_PAGEOUT, since OpCalls has handled MADV_DONTNEED. In the model it is only a hint, and
+                // separate steps do the reclaim. So it becomes MADV_COLD, which does not reclaim the pages either.
+                script.callOn(CallType.COLD, step.mm(), step.va(), step.len());
+            case Willneed step -> onPage(CallType.WILLNEED, step.mm(), step.va());
+            case Pin step -> onPage(CallType.PIN, step.mm(), step.va());
+            case Unpin step -> onPage(CallType.UNPIN, step.mm(), step.va());
+            case Punch step -> onFilePage(CallType.PUNCH, step.off());
+            case Shmem.Add step -> onFilePage(CallType.FILE_WRITE, step.off());
+            case Swapoff _ -> script.callByAnyProcess(CallType.SWAPOFF);
+            default -> null;
+        };
     }
 
     /** Adds the calls for an mremap: an munmap of the tail if it shrinks, and an mremap if it moves or grows. */

@@ -145,10 +145,11 @@ public final class Translator {
 
     /** Returns the order of the folios that a large fault or a split creates; 0 for any other step. */
     private static int createdOrder(Op op) {
-        if (op instanceof Large.Fault fault) {
-            return fault.order();
-        }
-        return op instanceof Split split ? split.into() : 0;
+        return switch (op) {
+            case Large.Fault fault -> fault.order();
+            case Split split -> split.into();
+            default -> 0;
+        };
     }
 
     /** Throws if the kernel lacks a feature. Null means that no feature is needed. */

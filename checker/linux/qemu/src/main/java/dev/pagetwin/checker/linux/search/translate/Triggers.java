@@ -66,54 +66,58 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
     private boolean tryProvokeFolioStep(Op op) throws Untranslatable {
-        if (op instanceof Fault step) {
-            // A write is used where possible, since a read would map the zero page.
-            CallType access = mappings().isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
-            script.add(script.callOn(access, step.mm(), step.va(), /* len= */ 1));
-        } else if (op instanceof Large.Fault step) {
-            provokeLargeFault(step.mm(), step.va(), step.order());
-        } else if (op instanceof Pmd.Fault step) {
-            provokeLargeFault(step.mm(), step.va(), modelPmdOrder());
-        } else if (op instanceof Pmd.Split step) {
-            // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
-            // clears the flag again.
-            script.add(script.callOn(CallType.DONTFORK, step.mm(), step.va(), /* len= */ 1));
-            script.add(script.callOn(CallType.DOFORK, step.mm(), step.va(), /* len= */ 1));
-        } else if (op instanceof Collapse step) {
-            script.add(script.callOn(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
-            script.expect(action, StepEffect.Kind.PMD);
-        } else if (op instanceof Migrate.Isolate step) {
-            provokeMigrationOrSplit(firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page())));
-        } else if (op instanceof Ksm.Merge step) {
-            // Offer both pages to KSM: the page that stays, and the page that is merged into it.
-            script.add(script.callOn(CallType.KSM, firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page()))));
-            script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
-        } else {
-            return false;
+        switch (op) {
+            case Fault step -> {
+                // A write is used where possible, since a read would map the zero page.
+                CallType access = mappings().isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
+                script.add(script.callOn(access, step.mm(), step.va(), /* len= */ 1));
+            }
+            case Large.Fault step -> provokeLargeFault(step.mm(), step.va(), step.order());
+            case Pmd.Fault step -> provokeLargeFault(step.mm(), step.va(), modelPmdOrder());
+            case Pmd.Split step -> {
+                // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
+                // clears the flag again.
+                script.add(script.callOn(CallType.DONTFORK, step.mm(), step.va(), /* len= */ 1));
+                script.add(script.callOn(CallType.DOFORK, step.mm(), step.va(), /* len= */ 1));
+            }
+            case Collapse step -> {
+                script.add(script.callOn(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
+                script.expect(action, StepEffect.Kind.PMD);
+            }
+            case Migrate.Isolate step ->
+                provokeMigrationOrSplit(firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page())));
+            case Ksm.Merge step -> {
+                // Offer both pages to KSM: the page that stays, and the page that is merged into it.
+                script.add(
+                        script.callOn(CallType.KSM, firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page()))));
+                script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
+            }
+            default -> {
+                return false;
+            }
         }
         return true;
     }
 
     /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
     private boolean tryProvokeSwapStep(Op op) throws Untranslatable {
-        if (op instanceof Reclaim.AddToSwap step) {
-            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
-        } else if (op instanceof Reclaim.Isolate step) {
-            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
-        } else if (op instanceof Pageout.Isolate step) {
-            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
-        } else if (op instanceof LazyFree.Discard step) {
-            provokeReclaim(List.of(new Range(step.mm().index(), step.va().index(), /* len= */ 1)));
-        } else if (op instanceof Batch.Discard step) {
-            provokeReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
-        } else if (op instanceof Batch.Free step) {
-            script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
-        } else if (op instanceof Readahead step) {
-            List<Range> usersOfSlot =
-                    mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
-            script.add(script.callOn(CallType.WILLNEED, firstRangeOrThrow(usersOfSlot)));
-        } else {
-            return false;
+        switch (op) {
+            case Reclaim.AddToSwap step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
+            case Reclaim.Isolate step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
+            case Pageout.Isolate step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
+            case LazyFree.Discard step ->
+                provokeReclaim(List.of(new Range(step.mm().index(), step.va().index(), /* len= */ 1)));
+            case Batch.Discard step -> provokeReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
+            case Batch.Free step ->
+                script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
+            case Readahead step -> {
+                List<Range> usersOfSlot =
+                        mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
+                script.add(script.callOn(CallType.WILLNEED, firstRangeOrThrow(usersOfSlot)));
+            }
+            default -> {
+                return false;
+            }
         }
         return true;
     }

@@ -72,21 +72,18 @@ public sealed interface Formula {
      * and otherwise unknown.
      */
     default Truth evaluate(Set<String> options) {
-        if (this instanceof FixedTruth fixed) {
-            return fixed.truth;
-        }
-        if (this instanceof Literal literal) {
-            boolean on = options.contains(literal.name);
-            boolean isKnown = on || literal.name.startsWith("CONFIG_");
-            return isKnown ? Truth.of(on == literal.on) : Truth.UNKNOWN;
-        }
-        if (this instanceof Any disjunction) {
-            return disjunction.parts.stream()
-                    .map(part -> part.evaluate(options))
-                    .reduce(Truth.NO, Truth::or);
-        }
-        All conjunction = (All) this;
-        return conjunction.parts.stream().map(part -> part.evaluate(options)).reduce(Truth.YES, Truth::and);
+        return switch (this) {
+            case FixedTruth(Truth truth) -> truth;
+            case Literal(String name, boolean wantedOn) -> {
+                boolean on = options.contains(name);
+                boolean isKnown = on || name.startsWith("CONFIG_");
+                yield isKnown ? Truth.of(on == wantedOn) : Truth.UNKNOWN;
+            }
+            case Any(List<Formula> parts) ->
+                parts.stream().map(part -> part.evaluate(options)).reduce(Truth.NO, Truth::or);
+            case All(List<Formula> parts) ->
+                parts.stream().map(part -> part.evaluate(options)).reduce(Truth.YES, Truth::and);
+        };
     }
 
     /** Returns the index of the first {@code operator} that is not inside parentheses, or -1. */
@@ -128,24 +125,27 @@ public sealed interface Formula {
      *     {@code !CONFIG_A} while CONFIG_A is on
      */
     default Optional<Set<String>> missingOptions(Predicate<String> isOn) {
-        if (this instanceof FixedTruth) {
-            return Optional.of(Set.of());
-        }
-        if (this instanceof Literal literal) {
-            if (isOn.test(literal.name)) {
-                // If the formula needs this option off, switching more options on cannot help.
-                return literal.on ? Optional.of(Set.of()) : Optional.empty();
+        return switch (this) {
+            case FixedTruth _ -> Optional.of(Set.of());
+            case Literal(String name, boolean wantedOn) -> {
+                if (isOn.test(name)) {
+                    // If the formula needs this option off, switching more options on cannot help.
+                    yield wantedOn ? Optional.of(Set.of()) : Optional.empty();
+                }
+                boolean isMissingOption = wantedOn && name.startsWith("CONFIG_");
+                yield Optional.of(isMissingOption ? Set.of(name) : Set.<String>of());
             }
-            boolean isMissingOption = literal.on && literal.name.startsWith("CONFIG_");
-            return Optional.of(isMissingOption ? Set.of(literal.name) : Set.<String>of());
-        }
-        if (this instanceof Any disjunction) {
-            return disjunction.parts.stream()
-                    .flatMap(part -> part.missingOptions(isOn).stream())
-                    .min(Comparator.comparingInt(Set::size));
-        }
+            case Any(List<Formula> parts) ->
+                parts.stream()
+                        .flatMap(part -> part.missingOptions(isOn).stream())
+                        .min(Comparator.comparingInt(Set::size));
+            case All(List<Formula> parts) -> missingOptionsOfAll(parts, isOn);
+        };
+    }
+
+    private static Optional<Set<String>> missingOptionsOfAll(List<Formula> parts, Predicate<String> isOn) {
         Set<String> options = new TreeSet<>();
-        for (Formula part : ((All) this).parts) {
+        for (Formula part : parts) {
             Optional<Set<String>> more = part.missingOptions(isOn);
             boolean isUnsatisfiable = more.isEmpty();
             if (isUnsatisfiable) {
