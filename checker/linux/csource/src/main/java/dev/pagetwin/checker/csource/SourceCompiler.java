@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
 
@@ -39,7 +38,7 @@ final class SourceCompiler {
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
 
     /** The set in which this thread's new sandboxes record the lines that they run. See {@link #traceLinesInto}. */
-    private final ThreadLocal<@Nullable BitSet> lineTraceOfThread = new ThreadLocal<>();
+    private final ScopedValue<BitSet> lineTrace = ScopedValue.newInstance();
 
     /**
      * Prepares to compile.
@@ -107,17 +106,13 @@ final class SourceCompiler {
         handlers.put(ModuleLinker.COVERAGE_IMPORT, arguments -> blockRecorder.onBlockRun((int) arguments[0]));
         WasmInstance sandbox = new WasmInstance(module(defines), wasmPages, handlers, memoryFactory);
         blockRecorder.attachTo(sandbox);
-        sandbox.traceLinesInto(lineTraceOfThread.get());
+        sandbox.traceLinesInto(lineTrace.isBound() ? lineTrace.get() : null);
         return sandbox;
     }
 
-    /** Makes this thread's new sandboxes record executed lines; null turns that off. */
-    void traceLinesInto(@Nullable BitSet executedLines) {
-        if (executedLines == null) {
-            lineTraceOfThread.remove();
-        } else {
-            lineTraceOfThread.set(executedLines);
-        }
+    /** Runs {@code action}. The sandboxes that it creates on this thread record the lines that they run. */
+    void traceLinesInto(BitSet executedLines, Runnable action) {
+        ScopedValue.where(lineTrace, executedLines).run(action);
     }
 
     /** The location and source text of the line that has bit {@code number} in the set of {@link #traceLinesInto}. */

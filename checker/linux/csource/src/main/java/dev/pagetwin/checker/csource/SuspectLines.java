@@ -68,14 +68,11 @@ final class SuspectLines {
      * @param ops the steps of a run that fails at its last step
      */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
-        SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
-        compiler.traceLinesInto(suspects.linesOfCurrentStep);
-        try {
+        SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.getLast());
+        compiler.traceLinesInto(suspects.linesOfCurrentStep, () -> {
             suspects.runFailingTrace(ops);
             suspects.runRandomTests();
-        } finally {
-            compiler.traceLinesInto(null);
-        }
+        });
         return suspects.describe(ops.size());
     }
 
