@@ -168,14 +168,14 @@ final class AdiSandbox {
             locks.unlock(/* address= */ (int) args[0], /* callSite= */ (int) args[1]);
             return 0;
         });
-        handlers.put("done", args -> endHook());
+        handlers.put("done", _ -> endHook());
         // clang's -fsanitize=null calls this function when the C code dereferences NULL.
-        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", _ -> {
             throw new Trap("NULL pointer dereference");
         });
 
         // SPARC's barrier, its load ldxa(address, asi), and its store stxa(value, address, asi).
-        handlers.put("pt_asm_membar", args -> 0);
+        handlers.put("pt_asm_membar", _ -> 0);
         handlers.put("pt_asm_ldxa", args -> {
             requireTagAsi(args[1]);
             return blockTags.loadTag((int) args[0]);

@@ -126,7 +126,7 @@ public final class InheritedFailures {
      * accesses, the same n means another moment in the base. So this method searches anew for a failing race.
      */
     private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> steps, Divergence patchFailure) {
-        Op lastStep = steps.get(steps.size() - 1);
+        Op lastStep = steps.getLast();
         PteRace patchRace = Raced.accessDuring(lastStep);
         if (patchRace == null) {
             return false;

@@ -90,7 +90,7 @@ final class PerSlotStoreInC extends StoreInC {
             cFunctions().rebuildFrom(allSavedTags());
             long[] rebuiltState = cFunctions().latestSnapshot();
             return Arrays.equals(actualState, rebuiltState);
-        } catch (Trap e) {
+        } catch (Trap _) {
             return false; // the C code has crashed during the rebuild
         } finally {
             cFunctions().load(actualState);
@@ -153,7 +153,7 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** The size of one slot's tags, rounded up to whole longs. */
     private int paddedTagBytes() {
-        int longs = (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
+        int longs = Math.ceilDiv(env().geometry().tagBytes(), Long.BYTES);
         return longs * Long.BYTES;
     }
 

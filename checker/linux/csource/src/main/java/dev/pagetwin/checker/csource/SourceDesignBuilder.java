@@ -166,7 +166,7 @@ final class SourceDesignBuilder {
             if (shim == null) {
                 helpers.add(file);
             } else {
-                groups.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
+                groups.computeIfAbsent(shim, _ -> new ArrayList<>()).add(file);
             }
         }
         if (groups.isEmpty()) {
@@ -198,7 +198,7 @@ final class SourceDesignBuilder {
         try (Stream<Path> paths = Files.walk(directory)) {
             paths.sorted(Comparator.reverseOrder())
                     .forEach(path -> path.toFile().delete());
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The JVM is exiting, and a leftover temporary directory does no harm.
         }
     }

@@ -87,7 +87,7 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
             throw new Trap(tables.stringAt(args[0]));
         });
         // clang's -fsanitize=null calls this function when the C code dereferences NULL.
-        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", _ -> {
             throw new Trap("NULL pointer dereference");
         });
         // The C code needs a feature that the model lacks. The argument is a message.
@@ -138,9 +138,9 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         });
         // Whether the CPU has level 3 of break-before-make: a block may be folded or unfolded without a TLB flush.
         int level3 = Cpu.BBM_WITHOUT_ABORTS;
-        handlers.put("has_bbml3", args -> tables.cpu().bbmLevel() >= level3 ? 1 : 0);
+        handlers.put("has_bbml3", _ -> tables.cpu().bbmLevel() >= level3 ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.
-        handlers.put("manages_dirty", args -> tables.cpu().managesDirty() ? 1 : 0);
+        handlers.put("manages_dirty", _ -> tables.cpu().managesDirty() ? 1 : 0);
         // The C code has asked whether the CPU has a feature. Record that for the coverage report. The arguments are
         // the calling function, the feature and the answer. The answer is returned unchanged.
         handlers.put("feature", args -> {

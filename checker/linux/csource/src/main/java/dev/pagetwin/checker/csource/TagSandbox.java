@@ -189,7 +189,7 @@ final class TagSandbox {
     private void addMemoryHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
         handlers.put("alloc", args -> alloc(/* bytes= */ (int) args[0], /* mayFail= */ args[1] != 0));
         handlers.put("free", returningVoid(args -> free(/* address= */ (int) args[0])));
-        handlers.put("node_fails", args -> allocationFailures.shouldFailXarrayNode() ? 1 : 0);
+        handlers.put("node_fails", _ -> allocationFailures.shouldFailXarrayNode() ? 1 : 0);
     }
 
     /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
@@ -221,7 +221,7 @@ final class TagSandbox {
         });
         handlers.put("unlock", returningVoid(args -> locks.unlock((int) args[0], (int) args[1])));
         // Despite its name, this import takes no lock. test_and_set_bit calls it, since that sees the latest flags.
-        handlers.put("own_lock", returningVoid(args -> showLatestPageFlags()));
+        handlers.put("own_lock", returningVoid(_ -> showLatestPageFlags()));
     }
 
     /**
@@ -284,13 +284,13 @@ final class TagSandbox {
     private void addCheckHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
         handlers.put("warn", returningVoid(args -> warn((int) args[0])));
         // pagetwin's C wrapper around a hook calls this when the hook has returned.
-        handlers.put("done", returningVoid(args -> endHook()));
+        handlers.put("done", returningVoid(_ -> endHook()));
         // A failed assertion.
         handlers.put("wrong", args -> {
             throw trapWithMessageAt((int) args[0]);
         });
         // clang's -fsanitize=null calls this function when the C code dereferences NULL.
-        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", _ -> {
             throw new Trap("NULL pointer dereference");
         });
     }

@@ -34,7 +34,7 @@ final class TagScaling {
         long fullGranules = 2L * fullPage.length;
         for (int granule = 0; granule < modelGranules; granule++) {
             // The inverse of the division in expand, rounded up.
-            int firstOfRun = (int) ((granule * fullGranules + modelGranules - 1) / modelGranules);
+            int firstOfRun = (int) Math.ceilDiv(granule * fullGranules, modelGranules);
             NibbleTags.set(modelPage, 0, granule, NibbleTags.get(fullPage, 0, firstOfRun));
         }
     }

@@ -82,8 +82,8 @@ class ErrorPathsInCTest {
     private SourceDesign patched(String old, String replacement) throws Exception {
         assertThat(STORE).containsOnlyOnce(old);
         Path file = Files.writeString(directory.resolve(FILE), STORE);
-        return SourceDesign.of(new SourceDesign.Request(
-                List.of(file), directory, tree -> Map.of(FILE, STORE.replace(old, replacement))));
+        return SourceDesign.of(
+                new SourceDesign.Request(List.of(file), directory, _ -> Map.of(FILE, STORE.replace(old, replacement))));
     }
 
     private static Divergence search(SourceDesign design) {

@@ -98,8 +98,8 @@ class TablesInCTest {
                 #define __pte(bits) ((pte_t){ bits })
                 """);
         Path file = Files.writeString(tree.resolve("contpte.c"), CONTPTE);
-        return SourceDesign.of(new SourceDesign.Request(
-                List.of(file), tree, patch.isEmpty() ? null : top -> patch, List.of(includes)));
+        return SourceDesign.of(
+                new SourceDesign.Request(List.of(file), tree, patch.isEmpty() ? null : _ -> patch, List.of(includes)));
     }
 
     /** No step of the model stores arbitrary bits, so the tests reach into the kernel for its accessors. */

@@ -111,7 +111,7 @@ public final class AnyCalls {
      */
     static int pagesWithRoomToMove(int pages, Call setup) {
         int folioSize = folioPages(setup);
-        int alignedDestination = (pages + folioSize - 1) / folioSize * folioSize; // rounded up to whole folios
+        int alignedDestination = Math.ceilDiv(pages, folioSize) * folioSize; // rounded up to whole folios
         int roomToMisalign = folioSize > 1 ? 1 : 0;
         return alignedDestination + pages + roomToMisalign;
     }

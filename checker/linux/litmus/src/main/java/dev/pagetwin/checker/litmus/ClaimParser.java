@@ -148,7 +148,7 @@ record ClaimParser(
         Map<String, List<String>> cacheByText = new HashMap<>(); // many cases have the same text
         for (Litmus.Case testCase : selectedCases) {
             String text = withVariablesReplaced(word, operand, testCase);
-            List<String> values = cacheByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
+            List<String> values = cacheByText.computeIfAbsent(text, _ -> parseValues(word, fact, relation, text));
             byCase.put(testCase.valueByVariable(), values);
         }
         return byCase;

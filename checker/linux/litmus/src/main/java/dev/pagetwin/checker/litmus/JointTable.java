@@ -145,7 +145,7 @@ public final class JointTable {
     private OutcomeText renderer(Litmus test, ColumnComparison comparison) {
         Map<Object, List<CaseRuns>> cacheByCaseKey = new HashMap<>();
         Function<Litmus.Case, List<CaseRuns>> shownRuns =
-                testCase -> cacheByCaseKey.computeIfAbsent(testCase.key(), key -> comparison.shownRunsOf(testCase));
+                testCase -> cacheByCaseKey.computeIfAbsent(testCase.key(), _ -> comparison.shownRunsOf(testCase));
         Map<OutcomeRowKey, List<Litmus.Case>> rows = OutcomeRowKey.groupIntoRows(
                 test, shownRuns, (testCase, outcome) -> remarkFor(testCase, outcome, comparison));
         return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);

@@ -287,7 +287,7 @@ public record Litmus(
             String choices =
                     AnyChoice.describe(family.stream().map(Case::anyChoice).toList());
             Case representative = family.get(0); // all cases of a family have the same values
-            casesByChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(representative);
+            casesByChoices.computeIfAbsent(choices, _ -> new ArrayList<>()).add(representative);
         }
         StringJoiner entries = new StringJoiner("; ");
         casesByChoices.forEach((choices, sharing) -> entries.add((describeVariables(sharing) + " " + choices).strip()));
@@ -297,7 +297,7 @@ public record Litmus(
     /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
     public static Collection<List<Case>> families(List<Case> cases) {
         Map<Map<String, String>, List<Case>> byValues = new LinkedHashMap<>();
-        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.valueByVariable, absent -> new ArrayList<>())
+        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.valueByVariable, _ -> new ArrayList<>())
                 .add(testCase));
         return byValues.values();
     }

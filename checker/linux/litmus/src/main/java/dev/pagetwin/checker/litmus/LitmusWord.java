@@ -30,13 +30,14 @@ record LitmusWord(String file, int line, int column, String text) {
         if (index < words.size()) {
             return words.get(index);
         }
-        LitmusWord last = words.get(words.size() - 1);
+        LitmusWord last = words.getLast();
         return last.withTextAt(last.text.length(), "the end of the line");
     }
 
     /** Joins several words into one, which has the position of the first. */
     static LitmusWord join(List<LitmusWord> words) {
-        return words.get(0).withTextAt(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
+        return words.getFirst()
+                .withTextAt(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
     }
 
     /** A word with another text, on the same line, and {@code offset} columns to the right of this word. */

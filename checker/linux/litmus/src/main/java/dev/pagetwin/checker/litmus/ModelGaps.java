@@ -39,7 +39,7 @@ final class ModelGaps {
                 Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                 if (!differences.isEmpty()) {
                     gapsByCase
-                            .computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
+                            .computeIfAbsent(testCase.key(), _ -> new LinkedHashMap<>())
                             .put(outcome, differences);
                 }
             }

@@ -63,7 +63,7 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
                 String release = onlyReleaseWith(outcome, columns);
                 OutcomeRowKey row =
                         new OutcomeRowKey(outcome, remarkOf.apply(testCase, outcome), release, seenBy, runBy);
-                rows.computeIfAbsent(row, absent -> new ArrayList<>()).add(testCase);
+                rows.computeIfAbsent(row, _ -> new ArrayList<>()).add(testCase);
             }
         }
         return rows;

@@ -128,7 +128,7 @@ final class OutcomeText {
                         .map(runs ->
                                 runs.failedRuns() > 0 && runs.failureReason().equals(reason))
                         .toList();
-                failed.computeIfAbsent(new FailedRow(reason, failedInColumn), row -> new ArrayList<>())
+                failed.computeIfAbsent(new FailedRow(reason, failedInColumn), _ -> new ArrayList<>())
                         .add(testCase);
             }
         }

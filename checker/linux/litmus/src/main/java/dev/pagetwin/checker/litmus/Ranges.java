@@ -120,14 +120,14 @@ final class Ranges {
         Map<String, List<Map<String, String>>> casesByValue = new LinkedHashMap<>();
         for (Map<String, String> values : cases) {
             casesByValue
-                    .computeIfAbsent(values.getOrDefault(variable, ""), value -> new ArrayList<>())
+                    .computeIfAbsent(values.getOrDefault(variable, ""), _ -> new ArrayList<>())
                     .add(values);
         }
         // Maps each description of the other variables to the values of this variable that go with it.
         Map<String, List<String>> valuesByRest = new LinkedHashMap<>();
         casesByValue.forEach((value, matching) -> {
             for (String rest : describeAsProducts(variables.subList(1, variables.size()), matching)) {
-                valuesByRest.computeIfAbsent(rest, absent -> new ArrayList<>()).add(value);
+                valuesByRest.computeIfAbsent(rest, _ -> new ArrayList<>()).add(value);
             }
         });
         List<String> products = new ArrayList<>();

@@ -153,7 +153,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
         private final Map<String, List<String>> valuesByName = new LinkedHashMap<>();
 
         public void add(String name, String value) {
-            valuesByName.computeIfAbsent(name, absent -> new ArrayList<>()).add(value);
+            valuesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
         }
 
         /** Adds what an access to one granule has shown: its signal, and the data or tag that it has read. */
@@ -170,7 +170,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
         /** Returns the facts. If all values of a fact are equal, they are reduced to a single value. */
         public Map<String, List<String>> collapsed() {
             Map<String, List<String>> collapsed = new LinkedHashMap<>(valuesByName);
-            collapsed.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
+            collapsed.replaceAll((_, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
             return collapsed;
         }
     }

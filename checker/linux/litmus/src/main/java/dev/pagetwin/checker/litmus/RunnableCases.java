@@ -84,7 +84,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         Map<Map<String, String>, Family> familyByValues = new HashMap<>();
         List<Litmus.Case> runnable = new ArrayList<>();
         for (Litmus.Case testCase : wholeTest.cases()) {
-            Family family = familyByValues.computeIfAbsent(testCase.valueByVariable(), values -> new Family());
+            Family family = familyByValues.computeIfAbsent(testCase.valueByVariable(), _ -> new Family());
             // The case as written comes first. If it cannot run, skip its whole family. Otherwise "any" could insert
             // an exit before the unsupported call, and that case would PASS without testing anything.
             if (family.cannotRunAsWritten) {

@@ -38,7 +38,7 @@ final class UndefinedCallError {
             int index = i;
             String where =
                     index == last ? "" : " in line " + lineOfCall.apply(index).line();
-            Function<Call, Program> replacingCall = edited -> program.with(index, old -> edited);
+            Function<Call, Program> replacingCall = edited -> program.with(index, _ -> edited);
             for (String argument : remediesIn(program.calls().get(index), replacingCall)) {
                 remedies.add(argument + where);
             }

@@ -166,7 +166,7 @@ class LitmusTest {
     void theCasesOfAnyCountAsOneWhenThePageSizeDoesNotFit() {
         Litmus test = parse("mmap va=cont-20; any");
         assertThat(test.cases()).hasSizeGreaterThan(1);
-        assertThat(RunnableCases.of(test, 4096, anyCase -> null).skipped())
+        assertThat(RunnableCases.of(test, 4096, _ -> null).skipped())
                 .singleElement()
                 .asString()
                 .startsWith("1 case skipped: with 4 KB pages");

@@ -25,11 +25,11 @@ final class Rebuild {
         KernelCache cache = KernelCache.at(Path.of(arguments[0]));
         Path tree = Path.of(arguments[1]);
         Mirror mirror = new Mirror(null, Mirror.KEYRING, /* allowExpired= */ false);
-        Toolchain tools = new Setup(cache, mirror, System.err::println, activity -> {}, Stop.NEVER).toolchain();
+        Toolchain tools = new Setup(cache, mirror, System.err::println, _ -> {}, Stop.NEVER).toolchain();
         Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
         long start = System.nanoTime();
-        Progress log = (activity, done, total) ->
-                System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, activity);
+        Progress log =
+                (activity, _, _) -> System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, activity);
         try (KernelBuilder builder =
                 new KernelBuilder(tree, null, DebugOptions.NONE, cache.root(), tools, log, Stop.NEVER)) {
             builder.compileChanged(series);

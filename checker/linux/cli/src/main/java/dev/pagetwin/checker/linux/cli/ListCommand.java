@@ -95,7 +95,7 @@ final class ListCommand extends Command {
                 Runner runner =
                         new Runner(kernel.prepare(cache.cache(), this, progress).vm())) {
             return StateList.countValuesOnKernel(runner, progress);
-        } catch (Runner.Crash e) {
+        } catch (Runner.Crash _) {
             throw new Unsupported("INCONCLUSIVE: the kernel crashed with no program running");
         } catch (GuestException e) {
             throw new Unsupported("INCONCLUSIVE: " + e.getMessage());

@@ -145,7 +145,7 @@ final class StateList {
     }
 
     private static Counts countsOf(Value value, Map<Integer, Counts> countsByValueId) {
-        return countsByValueId.computeIfAbsent(value.id(), id -> new Counts());
+        return countsByValueId.computeIfAbsent(value.id(), _ -> new Counts());
     }
 
     /**

@@ -538,7 +538,7 @@ class CheckLinuxTest {
                 String call = data.getAsJsonArray("texts")
                         .get(cells.get(i).getAsInt())
                         .getAsString();
-                callsByLocked.computeIfAbsent(locked, unused -> new HashSet<>()).add(call.split(" ")[0]);
+                callsByLocked.computeIfAbsent(locked, _ -> new HashSet<>()).add(call.split(" ")[0]);
             }
         }
         assertThat(callsByLocked.get(false)).contains("mremap");

@@ -67,19 +67,14 @@ class KernelFilesTest {
         KernelCache cache = KernelCache.standard();
         tree = cache.root().resolve("sources").resolve(version);
         if (!Files.isDirectory(tree)) {
-            new Setup(
-                            cache,
-                            new Mirror(null, Mirror.KEYRING, /* expired= */ true),
-                            line -> {},
-                            activity -> {},
-                            Stop.NEVER)
+            new Setup(cache, new Mirror(null, Mirror.KEYRING, /* expired= */ true), _ -> {}, _ -> {}, Stop.NEVER)
                     .sources(version, tree, KEPT);
         }
     }
 
     /** The summary of the first failure after shrinking, or PASS. */
     private String check(String... files) throws SourceException {
-        return check(unused -> true, files);
+        return check(_ -> true, files);
     }
 
     private String check(Predicate<RandomSearch.FailingRun> wanted, String... files) throws SourceException {
@@ -120,15 +115,7 @@ class KernelFilesTest {
                 List.of(new Series.FileChange(
                         KernelSource.CONTPTE.path(), before, after, /* onDisk= */ before, List.of())));
         RunContext context = new RunContext(
-                Budget.DEFAULT,
-                0,
-                null,
-                out,
-                /* html= */ false,
-                (activity, done, total) -> {},
-                Stop.NEVER,
-                Baseline.NONE,
-                error -> {});
+                Budget.DEFAULT, 0, null, out, /* html= */ false, (_, _, _) -> {}, Stop.NEVER, Baseline.NONE, _ -> {});
         return new AffectedFilesCheck(null).check(KernelSource.CONTPTE.path(), tree, series, context);
     }
 

@@ -21,8 +21,7 @@ class StateListTest {
     @Tag("slow")
     void countsTheValuesThatAKernelShows() {
         try (Runner runner = new Runner(FakeKernel.CORRECT)) {
-            assertThat(StateList.countValuesOnKernel(runner, (activity, done, total) -> {})
-                            .lines())
+            assertThat(StateList.countValuesOnKernel(runner, (_, _, _) -> {}).lines())
                     .anyMatch(line -> line.matches("folio=small +[1-9]\\d* +[1-9]\\d* *"))
                     .anyMatch(line -> line.matches("place=migrated +[1-9]\\d* +0 +never arose"))
                     .anyMatch(line -> line.matches("swap=zram +[1-9]\\d* +- +page states cannot show it"));

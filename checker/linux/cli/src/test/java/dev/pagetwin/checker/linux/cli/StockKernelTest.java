@@ -56,7 +56,7 @@ class StockKernelTest {
     }
 
     private Runner boot(String... settings) {
-        Setup setup = new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER);
+        Setup setup = new Setup(cache, new Mirror(null, Mirror.KEYRING, false), _ -> {}, _ -> {}, Stop.NEVER);
         return new Runner(setup.prepare(List.of("6.12"), null).vm().withSettings(Setting.parse(List.of(settings))));
     }
 

@@ -33,7 +33,7 @@ record BasicBlock(Unit precedingUnit, List<String> guard, boolean isBracelessBod
     }
 
     private int depth() {
-        return units.isEmpty() ? 0 : units.get(0).depth();
+        return units.isEmpty() ? 0 : units.getFirst().depth();
     }
 
     /** The text to insert after {@link #precedingUnit}, so that the block begins with a call. */
@@ -70,8 +70,8 @@ record BasicBlock(Unit precedingUnit, List<String> guard, boolean isBracelessBod
 
     /** The lines of a block that is not empty, such as {@code 57} or {@code 57-59}. */
     String lineRange() {
-        int first = units.get(0).first();
-        int last = units.get(units.size() - 1).last();
+        int first = units.getFirst().first();
+        int last = units.getLast().last();
         return first == last ? String.valueOf(first) : first + "-" + last;
     }
 }

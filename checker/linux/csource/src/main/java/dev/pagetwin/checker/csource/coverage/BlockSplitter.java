@@ -85,7 +85,7 @@ final class BlockSplitter {
         if (blockHasEnded) {
             startBlockAfter(previous);
         }
-        blocks.get(blocks.size() - 1).units().add(unit);
+        blocks.getLast().units().add(unit);
         nextGuard = List.of();
         blockHasEnded = isRightAfterHeader; // a body without braces ends after one statement
     }

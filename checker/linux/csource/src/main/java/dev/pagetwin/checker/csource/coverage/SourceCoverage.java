@@ -124,7 +124,7 @@ public final class SourceCoverage {
     /** Records that a function has asked whether the CPU has a feature. Thread-safe. */
     public void recordFeatureTest(String function, String feature, boolean present) {
         featureTests
-                .computeIfAbsent(new FeatureTest(function, feature), unused -> ConcurrentHashMap.newKeySet())
+                .computeIfAbsent(new FeatureTest(function, feature), _ -> ConcurrentHashMap.newKeySet())
                 .add(present);
     }
 

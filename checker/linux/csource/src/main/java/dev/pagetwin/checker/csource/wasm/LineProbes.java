@@ -65,7 +65,7 @@ public final class LineProbes {
 
     /** The highest probe number plus one. */
     public int size() {
-        return firstProbes.get(firstProbes.size() - 1);
+        return firstProbes.getLast();
     }
 
     /** A probe's location, such as {@code mteswap.c:57}; empty for {@link #NO_LINE}. */

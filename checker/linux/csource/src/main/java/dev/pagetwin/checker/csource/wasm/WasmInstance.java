@@ -98,7 +98,7 @@ public final class WasmInstance {
     /** Adapts a handler to the WebAssembly engine. Without a handler, a call of the import traps. */
     private static HostFunction hostFunction(WasmModule.Import imported, @Nullable ImportHandler handler) {
         boolean returnsValue = !imported.type().returns().isEmpty();
-        return new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
+        return new HostFunction(imported.module(), imported.name(), imported.type(), (_, arguments) -> {
             if (handler == null) {
                 throw new Trap("a call of " + imported.name() + ", which is undefined");
             }

@@ -161,7 +161,7 @@ public final class DesignColumn implements Column {
 
     /** The table of outcomes. A case is left out if {@code assume} lines have removed all its runs. */
     public OutcomeTable<DesignColumn> table() {
-        return table(testCase -> true);
+        return table(_ -> true);
     }
 
     /** Like {@link #table()}, with only the chosen cases. The table has no second column to compare with. */

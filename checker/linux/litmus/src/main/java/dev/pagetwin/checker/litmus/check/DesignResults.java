@@ -82,8 +82,8 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         for (Litmus.Case testCase : cases) {
             Map<ModelLimit, ? extends Collection<String>> limitsOfCase =
                     resultOf(testCase).limits();
-            limitsOfCase.forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
-                    .addAll(facts));
+            limitsOfCase.forEach((limit, facts) ->
+                    limits.computeIfAbsent(limit, _ -> new LinkedHashSet<>()).addAll(facts));
         }
         return limits;
     }

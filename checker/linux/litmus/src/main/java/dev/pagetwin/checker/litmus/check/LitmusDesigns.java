@@ -57,7 +57,7 @@ public final class LitmusDesigns {
     private static final int VERDICT_INDEX = 0;
 
     /** For a test that has run on no real kernel. */
-    private static final Predicate<Litmus.Case> NO_KERNEL_CONTRADICTS_MODEL = testCase -> false;
+    private static final Predicate<Litmus.Case> NO_KERNEL_CONTRADICTS_MODEL = _ -> false;
 
     private final List<DesignUnderTest> designs;
     private final DesignJudge designJudge;
@@ -119,7 +119,7 @@ public final class LitmusDesigns {
     public AddedColumns runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
         List<ColumnResult> columnResults = new ArrayList<>();
         for (Litmus test : tests) {
-            JointTable table = tables.computeIfAbsent(test.name(), name -> new JointTable());
+            JointTable table = tables.computeIfAbsent(test.name(), _ -> new JointTable());
             columnResults.addAll(runIntoTable(test, table));
         }
         List<TestResult> results = new ArrayList<>();

@@ -87,7 +87,7 @@ final class RunsInTable {
 
     /** The runs of a case. A case that has not run gets an empty entry. */
     CaseRuns runsOf(Litmus.Case testCase) {
-        return runsByCase.computeIfAbsent(testCase.key(), key -> new CaseRuns());
+        return runsByCase.computeIfAbsent(testCase.key(), _ -> new CaseRuns());
     }
 
     /** Whether the test's assumptions have removed all runs of a case. */

@@ -74,7 +74,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         FaultPlans faults = readFaults(va);
         // Only one signal is reported for each granule, and the load of the data reports it. So if the load of the tag
         // is refused, report only that the tag is missing.
-        Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
+        Plan readTag = faults.thenAccess(loadTag(va, granule), _ -> noTag);
         // If the load of the data is refused, report the signal, and neither data nor tag.
         return faults.thenAccess(
                 sequence(loadData(va), readTag), signalName -> sequence(reportSignal(signalName), noData, noTag));
@@ -178,7 +178,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         }
         Op stg = new Stg(range.mm(), va, granule, valueWritten(va, granule));
         // withState() delays the recursive call until this granule's tag has been stored.
-        Plan storeRemainingTags = withState(m -> storeTags(va, granule + 1));
+        Plan storeRemainingTags = withState(_ -> storeTags(va, granule + 1));
         return writeFaults(va).thenAccess(sequence(runOpIfPossible(stg), storeRemainingTags), this::reportSignal);
     }
 

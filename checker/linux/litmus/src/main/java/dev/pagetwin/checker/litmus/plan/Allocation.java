@@ -59,7 +59,7 @@ public final class Allocation {
     }
 
     static Plan withFreeFolio(int order, BiPredicate<Machine, Pfn> isWanted, Function<Pfn, Op> operation) {
-        SearchOrder upwards = (blocks, attempt) -> attempt;
+        SearchOrder upwards = (_, attempt) -> attempt;
         return search(order, upwards, isWanted, operation);
     }
 

@@ -82,7 +82,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     private static final Set<String> SUPPORTED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
     /** For {@link PageRange#adviseMappedParts}: no VMA refuses the advice. */
-    private static final Predicate<Vma> NEVER_REFUSED = vma -> false;
+    private static final Predicate<Vma> NEVER_REFUSED = _ -> false;
 
     /**
      * Maps a byte that a call writes to one of the model's data values. The bytes 1 to 15 stay as they are, 16 gives 1,

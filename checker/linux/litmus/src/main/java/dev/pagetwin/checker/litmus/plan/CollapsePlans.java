@@ -102,7 +102,7 @@ final class CollapsePlans {
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> needingIo =
                 pages.stream().filter(va -> slotNeedingIo(m, mm, va) != null).toList();
-        return needingIo.size() <= 2 ? needingIo : List.of(needingIo.get(0), needingIo.get(needingIo.size() - 1));
+        return needingIo.size() <= 2 ? needingIo : List.of(needingIo.getFirst(), needingIo.getLast());
     }
 
     /** The slot of a page, if a fault would have to wait for its I/O. Otherwise null. A page of zeros needs no I/O. */
@@ -123,7 +123,7 @@ final class CollapsePlans {
 
     private static Plan faultInIfSwapped(MmId mm, Va va, FolioSizes sizes) {
         FaultPlans faults = new FaultPlans(mm, va, /* write= */ false, sizes, /* afterFailedAllocation= */ DO_NOTHING);
-        return when(m -> m.mm(mm).swap(va) != null, faults.thenAccess(DO_NOTHING, ignoredSignal -> DO_NOTHING));
+        return when(m -> m.mm(mm).swap(va) != null, faults.thenAccess(DO_NOTHING, _ -> DO_NOTHING));
     }
 
     /** Reads a page into the swap cache, and does not map it. */

@@ -98,7 +98,7 @@ final class MremapPlans {
      */
     private static Plan repeatUnlessFailing(Plan moveNext, Plan afterSuccess, Plan failure) {
         // withState() delays the recursive call until this round has run.
-        Plan laterRounds = withState(m -> repeatUnlessFailing(moveNext, afterSuccess, failure));
+        Plan laterRounds = withState(_ -> repeatUnlessFailing(moveNext, afterSuccess, failure));
         Plan moveOrFail = orInjectedFailure(sequence(moveNext, laterRounds), failure);
         // Once no PTE is left, neither a move nor its failure can run.
         return firstThatCanRun(moveOrFail, afterSuccess);

@@ -63,7 +63,7 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     Plan forEachPage(Function<Va, Plan> plan) {
-        return forEach(m -> pages(), plan);
+        return forEach(_ -> pages(), plan);
     }
 
     /** Runs a plan for each folio that is mapped in this range. The plan gets the PFN of the head page. */
@@ -117,12 +117,12 @@ record PageRange(MmId mm, Va va, int len) {
 
     /** Runs a plan on the pages before the first hole, as mprotect(2) does. A hole ends the call with ENOMEM. */
     Plan forPagesBeforeFirstHole(Function<PageRange, Plan> plan) {
-        return forEachPart(vma -> false, plan, endCallWith("ENOMEM"));
+        return forEachPart(_ -> false, plan, endCallWith("ENOMEM"));
     }
 
     /** Runs a plan on each mapped part, and ignores the holes, as munmap(2) does. */
     Plan forEachMappedPart(Function<PageRange, Plan> plan) {
-        return forEachPart(vma -> false, plan, DO_NOTHING);
+        return forEachPart(_ -> false, plan, DO_NOTHING);
     }
 
     /** Splits this range at the boundaries of VMAs, and runs a plan for each mapped piece. */

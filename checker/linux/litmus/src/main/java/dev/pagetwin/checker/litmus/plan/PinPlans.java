@@ -54,9 +54,9 @@ record PinPlans(PageRange range, FolioSizes sizes) {
                 range.mm(), range.va(), m.mappedContent(range.mm(), range.va()).data())));
         return sequence(
                 unpin(),
-                faults(/* write= */ false).thenAccess(DO_NOTHING, signalName -> endCallWith("EFAULT")),
-                faults(/* write= */ true).thenAccess(storeAgain, signalName -> endCallWith("EFAULT")),
-                faults(/* write= */ true).thenAccess(pinPresentPage, signalName -> endCallWith("EFAULT")));
+                faults(/* write= */ false).thenAccess(DO_NOTHING, _ -> endCallWith("EFAULT")),
+                faults(/* write= */ true).thenAccess(storeAgain, _ -> endCallWith("EFAULT")),
+                faults(/* write= */ true).thenAccess(pinPresentPage, _ -> endCallWith("EFAULT")));
     }
 
     Plan unpin() {

@@ -32,7 +32,7 @@ final class Plans {
     static final Plan WAIT = NoOperation.WAIT;
 
     /** Has no move in any state, so that {@link #firstThatCanRun} goes on to its next alternative. */
-    static final Plan CANNOT_RUN = (m, kernel) -> List.of();
+    static final Plan CANNOT_RUN = (_, _) -> List.of();
 
     /**
      * The reasons for rejecting an operation that mean "another task holds a lock". The call then waits. The folio lock
@@ -142,7 +142,7 @@ final class Plans {
     /** Repeats a plan as long as it can run. Each round must run an operation. */
     static Plan repeat(Plan round) {
         // withState() delays the recursive call until the round has run.
-        return ifPossible(sequence(round, withState(m -> repeat(round))));
+        return ifPossible(sequence(round, withState(_ -> repeat(round))));
     }
 
     /** Repeats a plan as long as the condition holds. Each round must run an operation. */
@@ -157,7 +157,7 @@ final class Plans {
 
     /** Like {@link #forEach}, for a list that is known already. */
     static <T> Plan forEachIn(List<T> items, Function<T, Plan> plan) {
-        return forEach(m -> items, plan);
+        return forEach(_ -> items, plan);
     }
 
     // ---- choices
@@ -222,8 +222,7 @@ final class Plans {
 
     /** Reports a value as part of the call's outcome, and runs no operation. */
     static Plan report(Remark.Kind kind, Object value) {
-        return (m, kernel) ->
-                List.of(new PlanMove(List.of(new Remark(kind, value.toString())), /* op= */ null, DO_NOTHING));
+        return (_, _) -> List.of(new PlanMove(List.of(new Remark(kind, value.toString())), /* op= */ null, DO_NOTHING));
     }
 
     /** Ends the whole call with a number, or with the name of an error. */
@@ -236,7 +235,7 @@ final class Plans {
      * the difference affects are reported as unknown.
      */
     static Plan recordModelLimit(PlanLimit limit) {
-        return (m, kernel) -> List.of(new PlanMove(List.of(Remark.ofLimit(limit)), /* op= */ null, DO_NOTHING));
+        return (_, _) -> List.of(new PlanMove(List.of(Remark.ofLimit(limit)), /* op= */ null, DO_NOTHING));
     }
 
     /** Ends the whole call, because the model cannot express what Linux does here. */

@@ -60,7 +60,7 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         Plan populate = range.forEachPage(va -> withState(m -> {
             Vma vma = m.mm(range.mm()).vmas().get(va);
             boolean write = vma != null && vma.prot().writable() && !vma.shared();
-            return faults(va, write).thenAccess(write ? touchForWrite(va) : DO_NOTHING, signalName -> onFailure);
+            return faults(va, write).thenAccess(write ? touchForWrite(va) : DO_NOTHING, _ -> onFailure);
         }));
         return call.has(Arg.POPULATE) ? populate : DO_NOTHING;
     }
@@ -81,9 +81,8 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
                 .filter(va -> isLockedPrivate(before, va) && !isWritable(before, va))
                 .filter(va -> isLockedPrivate(after, va) && isWritable(after, va))
                 .toList();
-        Plan populate = forEach(
-                m -> pages,
-                va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), signalName -> DO_NOTHING));
+        Plan populate =
+                forEach(_ -> pages, va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), _ -> DO_NOTHING));
         return pages.isEmpty() ? DO_NOTHING : either(DO_NOTHING, populate);
     }
 
@@ -114,7 +113,7 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         // of pages to activate. A page on that list cannot be migrated, so the call may return EBUSY.
         return withState(m -> {
             Plan afterFaults = isCachedAndUnmapped(m) ? either(offline, endCallWith("EBUSY")) : offline;
-            return faults(range.va(), /* write= */ false).thenAccess(afterFaults, signalName -> endCallWith("EFAULT"));
+            return faults(range.va(), /* write= */ false).thenAccess(afterFaults, _ -> endCallWith("EFAULT"));
         });
     }
 

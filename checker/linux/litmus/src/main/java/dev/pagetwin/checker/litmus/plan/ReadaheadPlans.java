@@ -76,7 +76,7 @@ record ReadaheadPlans(MmId mm, Va va) {
         }
         // For each neighbour, explore both leaving it in swap and reading it.
         return forEach(
-                now -> neighbours,
+                _ -> neighbours,
                 slot -> either(
                         DO_NOTHING,
                         Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page))));

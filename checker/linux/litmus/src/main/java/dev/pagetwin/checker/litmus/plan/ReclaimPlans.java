@@ -90,11 +90,11 @@ public final class ReclaimPlans {
 
     private static Plan splitAndReclaimEachPage(Pfn folio, List<Pfn> pages) {
         return sequence(
-                MigrationPlans.split(folio, /* order= */ 0), forEach(m -> pages, page -> ifPossible(reclaim(page))));
+                MigrationPlans.split(folio, /* order= */ 0), forEach(_ -> pages, page -> ifPossible(reclaim(page))));
     }
 
     private static Plan ifDeviceTakesLargeFolios(Plan plan, Plan otherwise) {
-        return withStateAndKernel((m, kernel) -> kernel.swapsLargeFolios() ? plan : otherwise);
+        return withStateAndKernel((_, kernel) -> kernel.swapsLargeFolios() ? plan : otherwise);
     }
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */

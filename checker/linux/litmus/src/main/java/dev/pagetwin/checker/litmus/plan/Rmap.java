@@ -169,7 +169,7 @@ record Rmap(Pfn head, int pages) {
     /** Runs a plan at each of the addresses that still maps the folio when its turn comes. */
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
-                unused -> addresses,
+                _ -> addresses,
                 address -> withState(m -> mapsFolio(m, address.mm(), address.va())
                         ? plan.apply(address.mm(), address.va())
                         : DO_NOTHING));

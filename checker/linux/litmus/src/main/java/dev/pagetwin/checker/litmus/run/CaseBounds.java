@@ -97,7 +97,7 @@ final class CaseBounds {
         boolean hasMidSizeFolios = order != 0 && order != Bounds.MAX_ORDER;
         int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
         int folioPages = 1 << order;
-        int folios = (demand.mappedPages + folioPages - 1) / folioPages; // rounded up
+        int folios = Math.ceilDiv(demand.mappedPages, folioPages);
         // The spare folios serve, for example, as the destination of a migration.
         int framesNeeded = (folios * copies + demand.spareFolios) * folioPages;
         // The model has at most Pfn.MAX frames. Few programs copy every page, so that maximum rarely matters. A program

@@ -111,7 +111,7 @@ final class CaseExploration {
     private void addOutcome(RunOutcome outcome, SizedRun steps, CaseRun run) {
         outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
         for (Map.Entry<ModelLimit, Set<String>> unknownFacts : run.limits().entrySet()) {
-            limits.computeIfAbsent(unknownFacts.getKey(), absent -> new LinkedHashSet<>())
+            limits.computeIfAbsent(unknownFacts.getKey(), _ -> new LinkedHashSet<>())
                     .addAll(unknownFacts.getValue());
         }
     }

@@ -132,7 +132,7 @@ final class CaseKernelChoices implements KernelChoices {
         if (options.size() < 2 || !vmasMatchLinux) {
             return options;
         }
-        int option = pickedOptions.computeIfAbsent(key, unused -> decisions.chooseWithoutPreemption(options.size()));
+        int option = pickedOptions.computeIfAbsent(key, _ -> decisions.chooseWithoutPreemption(options.size()));
         return List.of(options.get(option));
     }
 

@@ -138,7 +138,7 @@ final class CaseRunRecorder {
     RunOutcome outcome() {
         RunOutcome shown =
                 new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
-        return testCase.facts().outcomeOf(shown, (measure, counter) -> counterValue(counter.call(), counter.name()));
+        return testCase.facts().outcomeOf(shown, (_, counter) -> counterValue(counter.call(), counter.name()));
     }
 
     private String counterValue(int callIndex, String counterName) {

@@ -130,7 +130,7 @@ final class DataValues {
 
     /** The set of an address in {@link #bytesByAddress}, which is created on first use. */
     private Set<Integer> bytesAt(int va) {
-        return bytesByAddress.computeIfAbsent(va, absent -> new HashSet<>());
+        return bytesByAddress.computeIfAbsent(va, _ -> new HashSet<>());
     }
 
     /**

@@ -69,7 +69,7 @@ final class ReachedLimits {
             boolean isCostOrCounter = CallMeasure.named(fact) != null;
             if ((isListedByLimit || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
                 unknownFactsByLimit
-                        .computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                        .computeIfAbsent(limit, _ -> new LinkedHashSet<>())
                         .add(fact);
                 reported = RunOutcome.UNKNOWN;
             }

@@ -122,11 +122,11 @@ final class FileCalls {
     }
 
     private static Content withDataZeroedFrom(Content content, int firstGranule) {
-        return content.with(Field.DATA, firstGranule, Content.GRANULES - firstGranule, granule -> 0);
+        return content.with(Field.DATA, firstGranule, Content.GRANULES - firstGranule, _ -> 0);
     }
 
     private static Memory dropWholePages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
-        return memory.afterFileWrite(offset, len, content -> Content.ZERO)
+        return memory.afterFileWrite(offset, len, _ -> Content.ZERO)
                 .withFileMappingsChanged(offset, len, changeMapping);
     }
 
@@ -174,7 +174,7 @@ final class FileCalls {
         Content seenContent = seen.pages().get(ONLY_PAGE).content();
         Set<Content> matching =
                 Reads.requireMatching(memory.fileContents(offset), call, ONLY_PAGE, Field.DATA, seenContent);
-        return memory.withFileContents(offset, /* len= */ 1, old -> matching);
+        return memory.withFileContents(offset, /* len= */ 1, _ -> matching);
     }
 
     private static Memory write(Memory memory, Call call, Observation seen) throws Violation {

@@ -19,11 +19,11 @@ final class Images {
      * error.
      */
     static final Rule COREDUMP = Rule.checkingObservation(Rule.everyVma(Images::isDumped), Images::judgeCoreFile)
-            .definedOnlyIf((memory, call) -> !memory.setup().has(Arg.LIMIT));
+            .definedOnlyIf((memory, _) -> !memory.setup().has(Arg.LIMIT));
 
     /** No process notices that the power was off ({@code swsusp_mte_save_tags}), or that the attempt failed. */
     static final Rule HIBERNATE =
-            Rule.INVISIBLE.definedOnlyIf((memory, call) -> memory.setup().is(Arg.RAM, "large")
+            Rule.INVISIBLE.definedOnlyIf((memory, _) -> memory.setup().is(Arg.RAM, "large")
                     && !memory.setup().has(Arg.CPUS)
                     && !memory.setup().has(Arg.LIMIT));
 

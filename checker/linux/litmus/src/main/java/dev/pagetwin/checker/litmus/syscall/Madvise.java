@@ -21,7 +21,7 @@ final class Madvise {
     static final Rule DONTNEED = ruleOfAdvice(vma -> !vma.has(Flag.LOCKED), Page::zapped);
 
     /** Zaps the range, even if it is locked. */
-    static final Rule DONTNEED_LOCKED = ruleOfAdvice(vma -> true, Page::zapped);
+    static final Rule DONTNEED_LOCKED = ruleOfAdvice(_ -> true, Page::zapped);
 
     /**
      * Until the next write, reclaim may discard the page, with its data and its tags. That affects only this process.
@@ -34,11 +34,11 @@ final class Madvise {
             .withPrecondition(Rule::isNotHugetlb);
 
     /** A child gets a hole in place of the range. */
-    static final Rule DONTFORK = ruleOfAdvice(vma -> true, page -> page.with(Flag.DONTFORK, true));
+    static final Rule DONTFORK = ruleOfAdvice(_ -> true, page -> page.with(Flag.DONTFORK, true));
 
     /** Undoes {@link #DONTFORK}. */
     static final Rule DOFORK =
-            ruleOfAdvice(vma -> true, page -> page.with(Flag.DONTFORK, false)).withPrecondition(Rule::isNotHugetlb);
+            ruleOfAdvice(_ -> true, page -> page.with(Flag.DONTFORK, false)).withPrecondition(Rule::isNotHugetlb);
 
     /** A child gets zeroed pages in place of an anonymous range. */
     static final Rule WIPEONFORK = ruleOfAdvice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true))
@@ -56,7 +56,7 @@ final class Madvise {
 
     /** Removes guard markers, and leaves other pages alone. */
     static final Rule GUARD_REMOVE =
-            ruleOfAdvice(vma -> true, page -> page.with(Flag.GUARD, false)).withPrecondition(Rule::isNotHugetlb);
+            ruleOfAdvice(_ -> true, page -> page.with(Flag.GUARD, false)).withPrecondition(Rule::isNotHugetlb);
 
     private Madvise() {}
 

@@ -23,7 +23,7 @@ final class Mappings {
             Rule.succeedingWithEffect(Mappings::acceptsMmap, Mappings::map).definedOnlyIf(Mappings::canPredictMmap);
 
     /** Makes the range a hole, whatever was mapped there. */
-    static final Rule MUNMAP = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(page -> Page.HOLE));
+    static final Rule MUNMAP = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(_ -> Page.HOLE));
 
     /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
     static final Rule MPROTECT = Rule.succeedingWithEffect(Mappings::acceptsMprotect, Mappings::mprotect);
@@ -39,7 +39,7 @@ final class Mappings {
      */
     static final Rule MUNMAP_ALL = Rule.succeedingWithEffect(
                     Rule.ALWAYS,
-                    (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
+                    (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), _ -> Page.HOLE))
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
@@ -192,7 +192,7 @@ final class Mappings {
         IntFunction<Page> resultPage =
                 i -> i < call.len() ? memory.pageAt(call.mm(), call.va() + i) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
-            return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), resultPage);
+            return memory.withPages(call.range(), _ -> Page.HOLE).withPages(call.destination(), resultPage);
         }
         Memory withSourceGone = memory.withEachPageChanged(call.range(), page -> leftBehindByMove(page, call));
         // The moved pages lose their userfaultfd registration.

@@ -148,7 +148,7 @@ public final class Memory {
     }
 
     Memory withProcess(int mm, List<Page> pages) {
-        return new Memory(setup, replaced(processes, mm, /* count= */ 1, i -> pages), file);
+        return new Memory(setup, replaced(processes, mm, /* count= */ 1, _ -> pages), file);
     }
 
     /** This state with new pages in a range; the function takes the index within the range. */

@@ -184,7 +184,7 @@ final class Reads {
     private static Memory keepOnly(Memory memory, Range pageRange, Set<Content> contents) {
         Vma vma = vmaOf(memory, pageRange);
         if (vma.shared()) {
-            return memory.withFileContents(vma.offset(), /* len= */ 1, old -> contents);
+            return memory.withFileContents(vma.offset(), /* len= */ 1, _ -> contents);
         }
         return memory.withEachPageChanged(pageRange, page -> keepOnlyInPrivatePage(memory, page, contents));
     }

@@ -34,14 +34,14 @@ record Rule(
         BiPredicate<Memory, Call> specificationCovers,
         Judge judge,
         BiFunction<Memory, Call, Memory> effect) {
-    static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
-    static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
+    static final BiPredicate<Memory, Call> ALWAYS = (_, _) -> true;
+    static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, _) -> memory;
 
     /** The judge of a call that may return anything. */
-    static final Judge ANY_RESULT = (memory, call, seen) -> memory;
+    static final Judge ANY_RESULT = (memory, _, _) -> memory;
 
     /** Like {@link #ANY_RESULT}, but a separate object: {@link #isInvisible} recognises a rule by this judge. */
-    private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
+    private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, _, _) -> memory;
 
     /** A call that is invisible to the process: it must change no data, tag or VMA, and may return anything. */
     static final Rule INVISIBLE = checkingObservation(ALWAYS, ANY_RESULT_OF_INVISIBLE_CALL);
@@ -67,7 +67,7 @@ record Rule(
 
     /** The rule of a call that must return 0, and has this effect. */
     static Rule succeedingWithEffect(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
-        return new Rule(precondition, ALWAYS, (memory, call, seen) -> requireResult(0, memory, seen), effect);
+        return new Rule(precondition, ALWAYS, (memory, _, seen) -> requireResult(0, memory, seen), effect);
     }
 
     /** Returns this rule with one more precondition. */

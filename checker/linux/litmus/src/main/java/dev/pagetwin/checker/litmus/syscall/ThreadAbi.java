@@ -30,7 +30,7 @@ public final class ThreadAbi {
 
     /** {@code mte.state} reads one of a thread's MTE settings. */
     static final Rule STATE = expectingResult(MteStateResults::expected, MteStateResults::describe)
-            .definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
+            .definedOnlyIf((_, call) -> MteStateResults.isObservable(call));
 
     /**
      * {@code mte.access} makes one access under the thread's tag check mode. The rule has two restrictions:
@@ -43,10 +43,10 @@ public final class ThreadAbi {
      * </ul>
      */
     static final Rule ACCESS = expectingResult(
-                    MteAccessResults::expected, (call, result) -> MteAccessResults.describe(result))
-            .definedOnlyIf((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
-            .definedOnlyIf((memory, call) ->
-                    !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
+                    MteAccessResults::expected, (_, result) -> MteAccessResults.describe(result))
+            .definedOnlyIf((_, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
+            .definedOnlyIf(
+                    (_, call) -> !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
 
     /**
      * {@code mte.pointer} passes a pointer to the system call that {@code in=} names. The system call must refuse a

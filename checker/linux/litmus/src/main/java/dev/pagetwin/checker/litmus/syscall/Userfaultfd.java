@@ -23,7 +23,7 @@ import java.util.function.BiPredicate;
 final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
     private static final Content SOURCE =
-            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, granule -> Content.COPIED);
+            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, _ -> Content.COPIED);
 
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(Vma::hasUserfaultfd);
 
@@ -109,7 +109,7 @@ final class Userfaultfd {
             Range pageRange = call.range().page(i);
             requireEmpty(memory, pageRange, i);
             Set<PageValue> oldValues = memory.firstPageOf(pageRange).valuesAfterPossibleReclaim();
-            memory = Writes.afterWrite(memory, pageRange, oldValues, old -> content);
+            memory = Writes.afterWrite(memory, pageRange, oldValues, _ -> content);
             memory = memory.withEachPageChanged(
                     pageRange, page -> page.map(value -> value.withWriteProtection(call.has(Arg.WP))));
         }

@@ -33,7 +33,7 @@ final class WriteProtection {
      * differ in whether an empty PTE counts as a written page.
      */
     static final Rule SCAN = new Rule(
-            /* precondition= */ REGISTERED.and((memory, call) -> isAsync(memory)),
+            /* precondition= */ REGISTERED.and((memory, _) -> isAsync(memory)),
             /* specificationCovers= */ Rule.ALWAYS,
             /* judge= */ WriteProtection::judgeScan,
             /* effect= */ Rule.changingEachPage(page -> withProtectionSkippingEmptyPte(page, /* protect= */ true)));

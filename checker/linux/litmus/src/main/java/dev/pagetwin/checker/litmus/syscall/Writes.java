@@ -76,12 +76,12 @@ final class Writes {
     static Memory afterWrite(Memory memory, Range pageRange, Set<PageValue> values, UnaryOperator<Content> change) {
         Vma vma = memory.firstPageOf(pageRange).vma();
         if (vma.shared()) {
-            return memory.withPages(pageRange, i -> new Page(vma, values))
+            return memory.withPages(pageRange, _ -> new Page(vma, values))
                     .afterFileWrite(vma.offset(), /* len= */ 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.possibleContents(vma, value));
         return memory.withPages(
-                pageRange, i -> new Page(vma, Sets.map(contents, content -> PageValue.written(change.apply(content)))));
+                pageRange, _ -> new Page(vma, Sets.map(contents, content -> PageValue.written(change.apply(content)))));
     }
 
     /** Returns a function that turns the old content of a call's i-th page into its content after the store. */

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class CallPlansTest {
     private static final CallPlans PLANS = new CallPlans(FolioSizes.SMALL, List.of(0));
-    private static final KernelChoices EVERY_POLICY = KernelChoices.everyPolicy(op -> true);
+    private static final KernelChoices EVERY_POLICY = KernelChoices.everyPolicy(_ -> true);
 
     private Machine machine = Machine.boot(new Bounds(3, 4, 8, 2, 2, 16, 16, Profile.DEFAULT).withOffsets(2));
 

@@ -55,7 +55,7 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
         for (Call call : merged(ready)) {
             int value = outcome.result() instanceof Result.Value read ? read.value() : 0;
             Content.Field field = op instanceof Load ? Content.Field.DATA : Content.Field.TAG;
-            next = judge(next, call, Content.ZERO.with(field, call.get(Arg.GRANULE), 1, unused -> value));
+            next = judge(next, call, Content.ZERO.with(field, call.get(Arg.GRANULE), 1, _ -> value));
             reached.accept(call.type());
         }
         waiting.sort(Comparator.comparingInt(Call::mm));
@@ -88,7 +88,7 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
     private static List<Call> merged(List<Call> calls) {
         List<Call> merged = new ArrayList<>();
         for (Call call : calls) {
-            Call last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
+            Call last = merged.isEmpty() ? null : merged.getLast();
             if (last != null
                     && last.type().takes(Arg.LEN)
                     && Linearization.page(last, last.len()).equals(call.with(Arg.GROW, 0))) {
@@ -201,7 +201,7 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
         var page = frame == null ? saved : machine.page(frame);
         Tags tags = (page.tagged() ? page : saved).tags();
         return Content.ZERO
-                .with(Content.Field.DATA, 0, 1, unused -> page.data())
+                .with(Content.Field.DATA, 0, 1, _ -> page.data())
                 .with(Content.Field.TAG, 0, vma.has(Flag.MTE) ? tags.granules() : 0, tags::get);
     }
 }

@@ -112,7 +112,7 @@ class RefinementTest {
         "shmem+pin, dma, read data 0"
     })
     void aStepWithoutEffectIsFound(String preset, String kind, String message) {
-        assertFound(preset, kind, (op, m) -> Outcome.ok(m), message);
+        assertFound(preset, kind, (_, m) -> Outcome.ok(m), message);
     }
 
     /** Reports each operation that the other tests leave out as a skipped test. */
@@ -134,7 +134,7 @@ class RefinementTest {
     void aSearchLeavesOutOnlyTheUnknownOperation() {
         Preset preset = Presets.named("tiny-swap");
         KnownOperations known = KnownOperations.LISTED.without("store");
-        BiFunction<Op, Machine, Outcome> noEffect = (op, m) -> Outcome.ok(m);
+        BiFunction<Op, Machine, Outcome> noEffect = (_, m) -> Outcome.ok(m);
 
         assertThat(RefinementSearch.of(preset, 500, Op::step).calls()).containsKey(CallType.STORE);
         assertThat(RefinementSearch.of(preset, known, 500, Op::step).calls())
@@ -161,7 +161,7 @@ class RefinementTest {
 
     @Test
     void aWrongResultIsFound() {
-        assertFound("tiny-swap", "ldg", (op, m) -> Outcome.value(9, m), "read tag 9");
+        assertFound("tiny-swap", "ldg", (_, m) -> Outcome.value(9, m), "read tag 9");
     }
 
     @Test

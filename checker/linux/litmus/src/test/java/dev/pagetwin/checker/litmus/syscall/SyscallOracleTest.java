@@ -404,7 +404,7 @@ class SyscallOracleTest {
                             Content.Field.valueOf(word.toUpperCase(Locale.ROOT)),
                             call.get(Arg.GRANULE),
                             1,
-                            unused -> Integer.parseInt(words.next()));
+                            _ -> Integer.parseInt(words.next()));
                 default -> fault = Fault.valueOf(word);
             }
         }

@@ -23,13 +23,13 @@ final class LeakRounds {
     LeakRounds(Runner runner, List<Program> programs) {
         this.runner = runner;
         this.programs = programs;
-        this.lastSetup = programs.get(programs.size() - 1).setup();
+        this.lastSetup = programs.getLast().setup();
     }
 
     /** Resets the VM and runs a round. Returns a reading with the crash, or null if the kernel survives. */
     @Nullable
     CounterReading runFirstRound() {
-        runner.reset(programs.get(0).setup());
+        runner.reset(programs.getFirst().setup());
         return runRound(/* roundsSoFar= */ 0);
     }
 

@@ -131,8 +131,7 @@ public final class Runner implements AutoCloseable {
         if (outcome.hasCrashed()) {
             return outcome;
         }
-        CounterReading drift =
-                leakDetector(programs).driftAfterFirstRound(readings, /* needsRepetition= */ counter -> true);
+        CounterReading drift = leakDetector(programs).driftAfterFirstRound(readings, /* needsRepetition= */ _ -> true);
         Failure crash = drift.crash();
         if (crash != null) {
             // The kernel has crashed during the leak check, so no call of the first run is to blame.

@@ -40,7 +40,7 @@ public final class ExcusedFailureNotes {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
             if (bug.judgement() instanceof Judgement.Known known) {
-                titles.computeIfAbsent(known.rule(), unused -> new LinkedHashSet<>())
+                titles.computeIfAbsent(known.rule(), _ -> new LinkedHashSet<>())
                         .add(bug.signature().title());
             }
         }

@@ -47,7 +47,7 @@ public final class GuestLimitNotes {
         Map<String, List<String>> testsByReason = new LinkedHashMap<>();
         for (UnmetNeeds skip : skips) {
             testsByReason
-                    .computeIfAbsent(skip.message(), unused -> new ArrayList<>())
+                    .computeIfAbsent(skip.message(), _ -> new ArrayList<>())
                     .add(skip.test());
         }
         testsByReason.forEach(

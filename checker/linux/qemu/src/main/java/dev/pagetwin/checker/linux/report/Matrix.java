@@ -90,7 +90,7 @@ public final class Matrix {
     private void addTransition(Transition transition) {
         pagesByState.put(transition.after(), transition.pages());
         transitionsByState
-                .computeIfAbsent(transition.from(), state -> new ArrayList<>())
+                .computeIfAbsent(transition.from(), _ -> new ArrayList<>())
                 .add(transition);
     }
 
@@ -99,7 +99,7 @@ public final class Matrix {
         Map<String, List<StateJson>> rowsByTable = new TreeMap<>();
         transitionsByState.forEach((state, transitions) -> {
             String table = state.start().get("backing") + "," + state.start().get("folio");
-            rowsByTable.computeIfAbsent(table, name -> new ArrayList<>()).add(row(state, transitions));
+            rowsByTable.computeIfAbsent(table, _ -> new ArrayList<>()).add(row(state, transitions));
         });
         List<TableJson> tables = new ArrayList<>();
         rowsByTable.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
@@ -156,7 +156,7 @@ public final class Matrix {
 
     /** Returns the index of a text in the table of strings, and adds the text if it is new. */
     private int textIndex(String text) {
-        return indexByText.computeIfAbsent(text, absent -> indexByText.size());
+        return indexByText.computeIfAbsent(text, _ -> indexByText.size());
     }
 
     private record Document(List<TableJson> tables, List<String> texts) {}

@@ -123,8 +123,7 @@ public record PatchPage(
     private List<FileListing> files() {
         Map<String, List<HunkCoverage>> byPath = new LinkedHashMap<>();
         for (HunkCoverage hunk : coverage.hunks()) {
-            byPath.computeIfAbsent(hunk.file().path(), unused -> new ArrayList<>())
-                    .add(hunk);
+            byPath.computeIfAbsent(hunk.file().path(), _ -> new ArrayList<>()).add(hunk);
         }
         List<FileListing> files = new ArrayList<>();
         byPath.forEach((path, hunks) -> files.add(new FileListing(path, DiffListing.of(hunks))));

@@ -31,7 +31,7 @@ public final class ReplayNotes {
             if (result.end() == ReplayEnd.NOT_APPLICABLE) {
                 summary.countUnreplayableFile();
                 skippedByReason
-                        .computeIfAbsent(result.message(), unused -> new ArrayList<>())
+                        .computeIfAbsent(result.message(), _ -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }

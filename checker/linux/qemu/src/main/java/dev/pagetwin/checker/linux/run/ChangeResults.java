@@ -33,7 +33,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
      */
     public record Policy(boolean failsOnChange, Function<Change, Supplier<String>> findCulprit) {
         /** A change does not fail the run, and nothing is bisected. */
-        public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, change -> () -> "");
+        public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, _ -> () -> "");
     }
 
     /**

@@ -107,7 +107,7 @@ public final class Debugger {
         if (gdb == null) {
             return;
         }
-        gdb.requireCallExists(programs.get(programs.size() - 1).calls().size());
+        gdb.requireCallExists(programs.getLast().calls().size());
         Recorder recorder = recorder();
         int defaultCall =
                 failure == null ? FIRST_CALL : recorder.record(programs).callOf(failure);

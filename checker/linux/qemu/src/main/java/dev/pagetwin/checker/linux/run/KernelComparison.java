@@ -98,7 +98,7 @@ public final class KernelComparison implements OpenKernel {
         KernelSummary summary = new KernelSummary();
         // Keep the table of each litmus test out of this summary. Add it as a column to that test's joint table.
         summary.litmusTableDisplay().divertTo(outcomes -> {
-            JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), testName -> new JointTable());
+            JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), _ -> new JointTable());
             jointTable.add(name, outcomes);
         });
         try {

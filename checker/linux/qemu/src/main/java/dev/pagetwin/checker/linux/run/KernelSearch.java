@@ -121,7 +121,7 @@ public final class KernelSearch {
                 .map(KernelInputs::read)
                 .toList();
         reportSkippedStrategies(run.target().search().strategies());
-        Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.needsMoreCoverage;
+        Predicate<BitSet> needsMoreCoverage = tree == null ? _ -> false : tree.needsMoreCoverage;
         SearchDriver driver = new SearchDriver(run, new Triage(run, run.target().failFast()), needsMoreCoverage);
         Search search = new CheckPlanner(run, setup, tree, counterexamples).prepareSearch(seed, driver);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
@@ -148,7 +148,7 @@ public final class KernelSearch {
         // forExplore() lists the generators of tests, and open() starts the engine that runs their tests.
         Search search = setup.open(plan, plan.forExplore(request.depth()), NO_SINGLE_THREADED_STEPS);
         Triage triage = new Triage(run, /* failFast= */ true);
-        SearchDriver driver = new SearchDriver(run, triage, /* needsMoreCoverage= */ executed -> false);
+        SearchDriver driver = new SearchDriver(run, triage, /* needsMoreCoverage= */ _ -> false);
         beginSearchStage();
         Comparison baseDiff = driver.runToEnd(search, SearchBudget.UNLIMITED);
         new SearchReporter(run, search, triage, baseDiff).report(seed, request.depth(), policy);

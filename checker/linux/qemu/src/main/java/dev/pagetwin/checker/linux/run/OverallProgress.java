@@ -60,7 +60,7 @@ public final class OverallProgress implements Progress {
     /** The progress of work whose length is not known. It shows no percentage. */
     public static Progress unmeasured(RunContext context, String name) {
         Progress display = displayOf(context);
-        return (activity, done, total) -> display.at(name + ", " + activity, /* steps= */ 0, /* max= */ 0);
+        return (activity, _, _) -> display.at(name + ", " + activity, /* steps= */ 0, /* max= */ 0);
     }
 
     /** Returns the context's progress, unwrapped if it is an {@code OverallProgress}. */

@@ -105,7 +105,7 @@ public record PageStateExplainer(KernelRun run) {
     /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
     public StateTable cachedTable(Finding finding) {
         return run.stateTables()
-                .computeIfAbsent(finding, unused -> rerunAndRead(new Rerun(finding, /* callsBeforeSnapshot= */ 0)));
+                .computeIfAbsent(finding, _ -> rerunAndRead(new Rerun(finding, /* callsBeforeSnapshot= */ 0)));
     }
 
     /**

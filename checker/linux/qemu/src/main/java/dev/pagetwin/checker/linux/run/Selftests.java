@@ -117,7 +117,7 @@ public final class Selftests {
         try {
             build.apply(series.base(), program);
             return true;
-        } catch (BadInput e) {
+        } catch (BadInput _) {
             return false;
         }
     }

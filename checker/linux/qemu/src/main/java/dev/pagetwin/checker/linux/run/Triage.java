@@ -87,7 +87,7 @@ final class Triage {
             }
         }
         // Remove the progress callback that showJudging() has installed.
-        run.judge().reportProgressTo(activity -> {});
+        run.judge().reportProgressTo(_ -> {});
         // Release the VMs that the judge has used, so that the threads of the search can use them again.
         run.releaseVms();
         return MeteredKernel.costToSteps(run.cost() - costBefore);

@@ -111,7 +111,7 @@ public final class CorpusQueue {
 
     /** Takes the next turn. Returns null if no transition is waiting. */
     public @Nullable Turn nextTurn() {
-        return takeTurnAmong(transition -> true);
+        return takeTurnAmong(_ -> true);
     }
 
     /** Takes the next turn, and returns its transition or null. */
@@ -229,7 +229,7 @@ public final class CorpusQueue {
     }
 
     private List<Candidate> membersOf(TransitionGroup group) {
-        return candidatesByGroup.computeIfAbsent(group, absent -> new ArrayList<>());
+        return candidatesByGroup.computeIfAbsent(group, _ -> new ArrayList<>());
     }
 
     /**

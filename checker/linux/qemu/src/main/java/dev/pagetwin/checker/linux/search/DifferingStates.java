@@ -144,7 +144,7 @@ public final class DifferingStates {
     private void rememberIfDifferenceChanged(DifferingState before, PageDifference now) {
         if (!before.differingProperties.equals(now.differing())) {
             movesByChangedDifference
-                    .computeIfAbsent(before.differingProperties, absent -> new LinkedHashSet<>())
+                    .computeIfAbsent(before.differingProperties, _ -> new LinkedHashSet<>())
                     .add(now.after().lastMove());
         }
     }

@@ -66,7 +66,7 @@ public interface Engine extends AutoCloseable {
             this.stepsAlone = stepsAlone;
             AtomicBoolean closedFlag = new AtomicBoolean();
             this.closed = closedFlag;
-            this.newWorker = thread -> new Worker(kernels, () -> closedFlag.get() || stop.shouldStop());
+            this.newWorker = _ -> new Worker(kernels, () -> closedFlag.get() || stop.shouldStop());
             this.helpers = threads > 1 ? Executors.newFixedThreadPool(threads - 1) : null;
         }
 
@@ -120,7 +120,7 @@ public interface Engine extends AutoCloseable {
                     pool.shutdown();
                     pool.awaitTermination(1, TimeUnit.DAYS);
                 }
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }
         }

@@ -171,7 +171,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
          */
         private boolean repeatAndReport(List<Program> programs) {
             List<Program> earlier = programs.subList(0, programs.size() - 1);
-            Program last = programs.get(programs.size() - 1);
+            Program last = programs.getLast();
             Outcome outcome = runner.runWithLeakCheck(earlier, last, Runner.LEAK_READINGS);
             List<Failure> failuresAfterLastCall = outcome.failures().stream()
                     .filter(failure -> failure.call() == Failure.NO_CALL)

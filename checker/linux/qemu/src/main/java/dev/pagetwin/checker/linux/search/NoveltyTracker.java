@@ -77,7 +77,7 @@ final class NoveltyTracker {
      * @param stepsSpent how much work the search has done so far
      */
     Set<Novelty> add(Transition transition, Distance distance, Code executed, long stepsSpent) {
-        BitSet knownCode = codeByDistance.computeIfAbsent(distance, absent -> new BitSet());
+        BitSet knownCode = codeByDistance.computeIfAbsent(distance, _ -> new BitSet());
         boolean ranNewCode = executed.addToAndReportGrowth(knownCode);
         boolean concernsPatch =
                 transition.enteredChangedFunction() || transition.ranPatch() || transition.hasDifferences();
@@ -86,7 +86,7 @@ final class NoveltyTracker {
             return ranNewCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
 
-        PathHistory history = historyByPath.computeIfAbsent(PathKey.of(transition), absent -> new PathHistory());
+        PathHistory history = historyByPath.computeIfAbsent(PathKey.of(transition), _ -> new PathHistory());
         Set<Novelty> novelties = history.add(transition);
         boolean tookNewPathThroughPatch = transition.ranPatch() && novelties.contains(Novelty.NEW_PATH);
         if (tookNewPathThroughPatch && transition.hasCallWithoutInjectedFailure()) {

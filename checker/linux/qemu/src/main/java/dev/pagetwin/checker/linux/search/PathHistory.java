@@ -72,7 +72,7 @@ final class PathHistory {
             found.add(Novelty.NEW_DETAIL);
         }
 
-        Seen byThisType = byCallType.computeIfAbsent(move.type(), absent -> new Seen());
+        Seen byThisType = byCallType.computeIfAbsent(move.type(), _ -> new Seen());
         boolean newContextForType = byThisType.contexts.add(context);
         boolean newValueForType = byThisType.values.addAll(values);
         if (newContextForType || newValueForType) {

@@ -52,6 +52,6 @@ final class PathOdds {
 
     /** Returns the counts, by value id, of the calls that took the same path as a transition. */
     private int[] callsOnPathOf(Transition transition) {
-        return callsByPathAndValue.computeIfAbsent(transition.reach().path(), absent -> new int[callsByValue.length]);
+        return callsByPathAndValue.computeIfAbsent(transition.reach().path(), _ -> new int[callsByValue.length]);
     }
 }

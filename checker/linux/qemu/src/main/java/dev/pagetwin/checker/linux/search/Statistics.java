@@ -60,7 +60,7 @@ public final class Statistics {
 
     public void add(CounterGroup group, String member, long count) {
         if (count > 0) {
-            groups.computeIfAbsent(group, absent -> new TreeMap<>()).merge(member, count, Long::sum);
+            groups.computeIfAbsent(group, _ -> new TreeMap<>()).merge(member, count, Long::sum);
         }
     }
 

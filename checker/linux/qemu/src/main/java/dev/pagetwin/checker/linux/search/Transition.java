@@ -62,7 +62,7 @@ public record Transition(
 
     /** The tested call with real addresses, which is the last call of the program. */
     public Call call() {
-        return program.calls().get(program.calls().size() - 1);
+        return program.calls().getLast();
     }
 
     /**

@@ -60,7 +60,7 @@ public final class Worker implements Stop {
         this.testedRunner = new Runner(kernels.tested());
         this.baseRunner = baseImage == null ? null : new Runner(baseImage);
         // This is a placeholder, which run() replaces for each job.
-        this.tested = new MeteredKernel(testedRunner, unused -> {});
+        this.tested = new MeteredKernel(testedRunner, _ -> {});
     }
 
     /**
@@ -161,7 +161,7 @@ public final class Worker implements Stop {
         Call settings =
                 Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencyByCpuCount.computeIfAbsent(
-                cpus, unused -> tested.measureInterruptLatency(Race.onCpus(settings, cpus)));
+                cpus, _ -> tested.measureInterruptLatency(Race.onCpus(settings, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */

@@ -122,7 +122,7 @@ final class BaseJudge {
             baseBugs.recordBugOfBase(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }
-        TriageResult result = inquiries.computeIfAbsent(finding, key -> runInquiry(finding));
+        TriageResult result = inquiries.computeIfAbsent(finding, _ -> runInquiry(finding));
         log.addAll(result.attempts());
         return result.judgement();
     }

@@ -41,7 +41,7 @@ final class BaseSweeps {
     Finding findFirstEnforcingBudget(
             Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
-        return findFirst(question, budget, variants.takeWhile(variant -> base.cost() < limit), showsBug);
+        return findFirst(question, budget, variants.takeWhile(_ -> base.cost() < limit), showsBug);
     }
 
     /**

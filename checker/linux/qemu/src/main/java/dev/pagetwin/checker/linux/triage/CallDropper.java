@@ -83,7 +83,7 @@ final class CallDropper {
         }
         if (!current.hasFailingCall() && !current.program().calls().isEmpty()) {
             List<Call> calls = current.program().calls();
-            Call cause = calls.get(calls.size() - 1);
+            Call cause = calls.getLast();
             current.tryProgram(ProgramSlice.of(current.program(), cause.range()));
         }
     }
@@ -102,7 +102,7 @@ final class CallDropper {
         for (CallType type : types) {
             List<Step> steps = new ArrayList<>(current.program().steps());
             if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
-                Step last = steps.remove(steps.size() - 1);
+                Step last = steps.removeLast();
                 steps.removeIf(step -> !step.isRace() && step.first().type() == type);
                 steps.add(last);
                 current.trySteps(steps);

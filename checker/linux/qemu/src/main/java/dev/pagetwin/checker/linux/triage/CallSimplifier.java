@@ -136,7 +136,7 @@ final class CallSimplifier {
     /** Tries the simpler variants of one call until one is adopted. Returns whether one was. */
     private boolean trySimplerVariants(int index) {
         for (Call variant : simplerVariants(current.program().calls().get(index))) {
-            if (current.tryProgram(current.program().with(index, original -> variant))) {
+            if (current.tryProgram(current.program().with(index, _ -> variant))) {
                 return true;
             }
         }

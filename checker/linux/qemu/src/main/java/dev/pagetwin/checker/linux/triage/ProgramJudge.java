@@ -91,7 +91,7 @@ final class ProgramJudge {
 
     private boolean hasComplaint(Execution run, String name, TestOutput expected) {
         return complaintsByRun
-                .computeIfAbsent(run, key -> complaints(run, expected))
+                .computeIfAbsent(run, _ -> complaints(run, expected))
                 .containsKey(name);
     }
 

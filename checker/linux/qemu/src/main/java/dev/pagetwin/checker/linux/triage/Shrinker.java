@@ -54,7 +54,7 @@ public final class Shrinker {
             Stop stop,
             Finding start,
             Function<Finding, @Nullable Finding> runCandidate) {
-        return shrink(new ShrinkingCase(runner, kernel, stop, start, runCandidate, /* looksKnown= */ finding -> false));
+        return shrink(new ShrinkingCase(runner, kernel, stop, start, runCandidate, /* looksKnown= */ _ -> false));
     }
 
     private static Finding shrink(ShrinkingCase current) {

@@ -197,7 +197,7 @@ final class ShrinkingCase {
         int lastRaceIndex = lastRace.getAsInt();
         for (int shift : RACE_SHIFTS) {
             int shiftedDelay = calls.get(lastRaceIndex).get(Arg.DELAY) + shift;
-            int delay = Math.max(0, Math.min(Arg.DELAY.max(), shiftedDelay));
+            int delay = Math.clamp(shiftedDelay, 0, Arg.DELAY.max());
             Program shifted = candidate.program().with(lastRaceIndex, call -> call.with(Arg.DELAY, delay));
             if (adoptIfFailing(candidate.withLastProgram(shifted))) {
                 return true;

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /** Passes a {@link Judge}'s current activity on to the listener that shows it in a progress line. */
 final class TriageProgress {
-    private Consumer<String> listener = activity -> {};
+    private Consumer<String> listener = _ -> {};
 
     void setListener(Consumer<String> listener) {
         this.listener = listener;

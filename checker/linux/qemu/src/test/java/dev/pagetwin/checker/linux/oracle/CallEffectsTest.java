@@ -126,11 +126,11 @@ class CallEffectsTest {
     }
 
     private static Runner runner(String version) {
-        return RUNNERS.computeIfAbsent(version, unused -> new Runner(SnapshotTest.stock(version)));
+        return RUNNERS.computeIfAbsent(version, _ -> new Runner(SnapshotTest.stock(version)));
     }
 
     private static Capabilities features(String version) {
-        return FEATURES.computeIfAbsent(version, unused -> FeatureProbe.features(runner(version)));
+        return FEATURES.computeIfAbsent(version, _ -> FeatureProbe.features(runner(version)));
     }
 
     @AfterAll
@@ -303,7 +303,7 @@ class CallEffectsTest {
         Trace paused = runner(version).pauseAfter(then(program, "observe")).trace();
         for (Trace trace : List.of(paused, pass(version, program))) {
             String unexplained = trace.console().replace("GUP", "");
-            assertThat(Crashes.find(Traces.printed(unexplained), 0, stack -> "") != null)
+            assertThat(Crashes.find(Traces.printed(unexplained), 0, _ -> "") != null)
                     .isEqualTo(!version.equals("6.1"));
         }
     }

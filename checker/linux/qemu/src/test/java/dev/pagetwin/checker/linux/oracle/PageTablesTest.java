@@ -40,7 +40,7 @@ class PageTablesTest {
     }
 
     private static String check(String text, int pageSize, long... descriptors) {
-        Failure failure = tables(text, pageSize, descriptors).check(1, name -> {});
+        Failure failure = tables(text, pageSize, descriptors).check(1, _ -> {});
         return failure == null ? "passes" : failure.text();
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProgramMonitorTest {
     private static Execution run(String kernel, long budget) {
-        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, /* leaks= */ true, budget, unused -> true);
+        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, /* leaks= */ true, budget, _ -> true);
     }
 
     @Test

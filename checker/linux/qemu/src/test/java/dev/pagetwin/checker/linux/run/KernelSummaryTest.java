@@ -81,7 +81,7 @@ class KernelSummaryTest {
                 Progress.NONE,
                 Stop.NEVER,
                 new Baseline(Set.of(known), false),
-                line -> {});
+                _ -> {});
     }
 
     private static RunResult concluded(RunContext context, TestResult... tests) {
@@ -155,7 +155,7 @@ class KernelSummaryTest {
     void progressNeverGoesBackwardsAndUnmeasuredWorkHasNoPercentage() {
         List<Long> percents = new ArrayList<>();
         OverallProgress progress =
-                new OverallProgress((activity, done, total) -> percents.add(total == 0 ? null : 100 * done / total));
+                new OverallProgress((_, done, total) -> percents.add(total == 0 ? null : 100 * done / total));
         progress.beginStage(0.5);
         progress.at("building", 1, 2);
         progress.at("building, with more to do than expected", 1, 4);
@@ -193,7 +193,7 @@ class KernelSummaryTest {
 
     private RunResult covered(CoverageReport coverage, Stop stop) {
         RunContext context =
-                new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
+                new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, _ -> {});
         KernelSummary summary = new KernelSummary();
         return summary.report(
                         CoverageNotes.addCoverage(summary, List.of(PASSED), coverage, new CoverageGate(75), stop),

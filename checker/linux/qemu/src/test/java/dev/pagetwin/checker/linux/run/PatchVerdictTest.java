@@ -182,7 +182,7 @@ class PatchVerdictTest {
                         Progress.NONE,
                         Stop.NEVER,
                         Baseline.NONE,
-                        line -> {}));
+                        _ -> {}));
     }
 
     @Test

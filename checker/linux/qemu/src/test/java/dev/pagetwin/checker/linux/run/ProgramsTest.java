@@ -105,7 +105,7 @@ class ProgramsTest {
                 TREE,
                 new Series("", Overlay.NONE, List.of(), List.of(change)),
                 List.of(),
-                (version, program) -> {
+                (_, _) -> {
                     if (!left.isEmpty()) {
                         throw new BadInput(left.pop());
                     }

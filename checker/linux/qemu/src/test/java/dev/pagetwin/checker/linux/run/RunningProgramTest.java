@@ -19,7 +19,7 @@ class RunningProgramTest implements Progress {
     private final List<String> shown = new ArrayList<>();
     private final AtomicLong nanoseconds = new AtomicLong();
     private final RunContext context =
-            new RunContext(null, 1, null, Path.of(""), /* html= */ false, this, Stop.NEVER, Baseline.NONE, error -> {});
+            new RunContext(null, 1, null, Path.of(""), /* html= */ false, this, Stop.NEVER, Baseline.NONE, _ -> {});
 
     @Override
     public void at(String activity, long steps, long max) {}

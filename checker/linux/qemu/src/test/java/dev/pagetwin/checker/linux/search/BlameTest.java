@@ -90,7 +90,7 @@ class BlameTest {
 
     @Property(seed = "1")
     void aCorrectKernelPasses(@ForAll int seed) {
-        FakeSearch result = search("", null, seed, SHORT, unused -> false);
+        FakeSearch result = search("", null, seed, SHORT, _ -> false);
         assertThat(result.bugs()).isEmpty();
         assertThat(result.count(Counter.CALLS)).isPositive();
     }
@@ -98,7 +98,7 @@ class BlameTest {
     @Property(seed = "1")
     @StatisticsReport(onFailureOnly = true)
     void aKernelIsNeverBlamedAgainstItself(@ForAll("baseBugs") String kernel, @ForAll int seed) {
-        List<Bug> bugs = search(kernel, kernel, seed, SHORT, unused -> false).bugs();
+        List<Bug> bugs = search(kernel, kernel, seed, SHORT, _ -> false).bugs();
         assertThat(bugs).allMatch(Bug::isKnown);
         Statistics.collect(!bugs.isEmpty());
         Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
@@ -141,7 +141,7 @@ class BlameTest {
     @Example
     void aCacheThatFillsIsNoLeak() {
         String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on mmap";
-        FakeSearch result = search(kernel, null, 1, SHORT, unused -> false);
+        FakeSearch result = search(kernel, null, 1, SHORT, _ -> false);
         assertThat(result.bugs()).isEmpty();
         assertThat(result.count(Counter.LEAK_CHECKS)).isPositive();
     }

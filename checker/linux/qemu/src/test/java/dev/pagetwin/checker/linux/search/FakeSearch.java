@@ -224,7 +224,7 @@ public final class FakeSearch implements Scheduler.Listener {
     public long take(Strategy strategy, JobResult result) {
         results.add(result);
         result.failures().stream()
-                .takeWhile(unused -> !shouldStop())
+                .takeWhile(_ -> !shouldStop())
                 .forEach(failed -> bugs.add(failed.earlier(), failed.program(), failed.ours()));
         return 0;
     }

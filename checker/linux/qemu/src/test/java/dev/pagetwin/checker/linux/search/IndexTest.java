@@ -27,7 +27,7 @@ public class IndexTest {
     private static Index build() {
         IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
-                .until(unused -> false)
+                .until(_ -> false)
                 .make(
                         TransitionChecks.READ_BACK_IF_PATCH_RAN,
                         "default; madvise.cold fail-nth=1",

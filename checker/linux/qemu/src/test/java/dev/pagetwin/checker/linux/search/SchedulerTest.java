@@ -116,7 +116,7 @@ class SchedulerTest {
                 .map(value -> search.corpus.validStartStates().nearestWith(StartState.DEFAULT, List.of(value)))
                 .forEach(start -> search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, start + "; madvise.cold"));
         search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock", "default; fork");
-        List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
+        List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, _ -> true)
                 .nextTransitions(100).stream()
                         .map(transition -> transition.move().type())
                         .toList();

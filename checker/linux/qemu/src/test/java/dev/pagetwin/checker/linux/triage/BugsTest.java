@@ -24,7 +24,7 @@ class BugsTest implements Bugs.Listener {
     @Override
     public Runnable save(Finding finding) {
         saved.add(finding);
-        return () -> saved.remove(saved.size() - 1);
+        return () -> saved.removeLast();
     }
 
     @Override

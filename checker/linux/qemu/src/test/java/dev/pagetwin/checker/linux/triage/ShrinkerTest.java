@@ -40,8 +40,7 @@ class ShrinkerTest {
     private static final Program IDLE = Program.parse("setup; mmap; madvise.cold");
 
     private static Finding shrunk(String kernel, Finding start) {
-        return Shrinker.shrink(
-                runner(kernel), JudgeTest.ALL_FEATURES, Stop.NEVER, start, unused -> true, unused -> false);
+        return Shrinker.shrink(runner(kernel), JudgeTest.ALL_FEATURES, Stop.NEVER, start, _ -> true, _ -> false);
     }
 
     private static Finding after(String kernel, List<Program> earlier, Program program) {
@@ -131,7 +130,7 @@ class ShrinkerTest {
         String kernel = "leak pages on mlock";
         Capabilities withoutZram = FakeSearch.without(JudgeTest.ALL_FEATURES, Feature.ZRAM, "not configured");
         Finding shrunk = Shrinker.shrink(
-                runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), unused -> true, unused -> false);
+                runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), _ -> true, _ -> false);
         assertThat(shrunk.program()).isEqualTo(Program.parse("setup swap=loop; mmap; mlock"));
     }
 

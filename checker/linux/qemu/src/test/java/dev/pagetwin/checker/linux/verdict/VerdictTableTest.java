@@ -173,8 +173,8 @@ class VerdictTableTest {
     }
 
     private static Evidence lacking(Feature... features) {
-        Map<Feature, Capabilities.Reason> missing = Stream.of(features)
-                .collect(Collectors.toMap(feature -> feature, feature -> because(Cause.UNAVAILABLE)));
+        Map<Feature, Capabilities.Reason> missing =
+                Stream.of(features).collect(Collectors.toMap(feature -> feature, _ -> because(Cause.UNAVAILABLE)));
         return new Prerequisites(new Capabilities("7.3", 4096, missing, true));
     }
 

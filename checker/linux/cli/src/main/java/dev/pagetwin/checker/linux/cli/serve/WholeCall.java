@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record WholeCall(Call call) implements Moves.Move {
     /** Makes the model behave like Linux 7.3, except that it may take every kind of step. */
     private static final KernelChoices USUAL_CHOICES =
-            new UsualChoices(/* kernelHasOperation= */ op -> true, /* isLinux73= */ true);
+            new UsualChoices(/* kernelHasOperation= */ _ -> true, /* isLinux73= */ true);
 
     /**
      * Matches a value after an equals sign, if it is written in the notation of steps: an address such as {@code v2}, a

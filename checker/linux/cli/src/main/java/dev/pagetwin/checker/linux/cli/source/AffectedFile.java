@@ -44,7 +44,7 @@ public record AffectedFile(KernelSource source, Path tree, Series series, Path b
         }
         List<Path> files = source.files().stream().map(baseDirectory::resolve).toList();
         // The lambda stands for applying the patch. The patched texts are known already, so it just returns them.
-        return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, unused -> patched));
+        return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, _ -> patched));
     }
 
     /** Writes a file of the tree to {@code copy}, as it is before the series. Writes nothing if it did not exist. */

@@ -35,7 +35,7 @@ final class TreeWatch implements AutoCloseable {
     TreeWatch(Path given) {
         try {
             tree = given.toRealPath();
-        } catch (IOException e) {
+        } catch (IOException _) {
             throw new BadInput("--tree " + given + ": no such directory; give a Linux source tree");
         }
         events.watch(tree);

@@ -5,7 +5,7 @@ import java.util.List;
 /** A function of C or assembly, from its signature to its end. */
 public record SourceFunction(String path, String name, List<Unit> units) {
     public Unit signature() {
-        return units.get(0);
+        return units.getFirst();
     }
 
     public int first() {
@@ -13,7 +13,7 @@ public record SourceFunction(String path, String name, List<Unit> units) {
     }
 
     public int last() {
-        return units.get(units.size() - 1).last();
+        return units.getLast().last();
     }
 
     public List<Unit> body() {

@@ -30,7 +30,7 @@ public record Token(String text, int line, int end, boolean directive, boolean f
             }
             if (lexer.kind() == Lexer.Kind.NEWLINE) {
                 if (tokensInLine > 0 && (directive || assembly)) {
-                    int lastLine = tokens.get(tokens.size() - 1).line;
+                    int lastLine = tokens.getLast().line;
                     tokens.add(new Token(END, lastLine, lexer.end(), directive, /* firstColumn= */ false));
                 }
                 tokensInLine = 0;

@@ -48,9 +48,9 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return new Unit(
                 kind,
                 name,
-                tokens.get(0).line(),
-                tokens.get(tokens.size() - 1).line(),
-                tokens.get(tokens.size() - 1).end(),
+                tokens.getFirst().line(),
+                tokens.getLast().line(),
+                tokens.getLast().end(),
                 depth,
                 tokens.stream().map(Token::text).toList());
     }

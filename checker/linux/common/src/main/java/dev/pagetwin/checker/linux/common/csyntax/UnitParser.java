@@ -96,7 +96,7 @@ final class UnitParser {
         // Code follows a parenthesis, as in "int f(void) {", and a type does not: "struct s {". The exception is a
         // value such as "x = (struct s) {".
         boolean isValue = words.contains("=") || words.contains("return");
-        return !isValue && words.get(words.size() - 1).equals(")");
+        return !isValue && words.getLast().equals(")");
     }
 
     private void openBlock(Token brace) {
@@ -105,8 +105,7 @@ final class UnitParser {
         } else {
             endUnit(Kind.SIGNATURE, DeclarationWords.functionName(pendingWords()));
         }
-        boolean isBodyOfBranchOrLoop =
-                !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
+        boolean isBodyOfBranchOrLoop = !units.isEmpty() && units.getLast().is(Kind.CONTROL);
         nesting.enterBlock(isBodyOfBranchOrLoop);
         units.add(Unit.of(Kind.OPEN, /* name= */ "", nesting.depth(), List.of(brace)));
     }

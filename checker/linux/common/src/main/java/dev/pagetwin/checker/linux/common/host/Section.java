@@ -22,7 +22,7 @@ public record Section(String heading, List<String> body) {
         List<Section> sections = new ArrayList<>();
         for (String line : lines(beside, resource)) {
             if (line.startsWith(" ")) {
-                sections.get(sections.size() - 1).body.add(line.strip());
+                sections.getLast().body.add(line.strip());
             } else {
                 sections.add(new Section(line, new ArrayList<>()));
             }

@@ -109,7 +109,7 @@ class CompatibilityTest {
             return new Observation(number ? value : -1 - Errno.commonNames().indexOf(text), List.of());
         }
         Content content =
-                Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, unused -> value);
+                Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, _ -> value);
         return new Observation(0, List.of(new Observation.Access(number ? Fault.NONE : Fault.valueOf(text), content)));
     }
 }

@@ -95,7 +95,7 @@ public final class CallTable {
             rows.add(CallRow.parse(columns(line)));
             return;
         }
-        CallType type = rows.get(rows.size() - 1).type();
+        CallType type = rows.getLast().type();
         String keyword = firstWord(line.strip());
         String rest = line.strip().substring(keyword.length()).strip();
         switch (keyword) {
@@ -114,9 +114,7 @@ public final class CallTable {
 
     private void addNeed(CallType type, List<String> columns) {
         addFeatureIfDefinedHere(columns);
-        callsByFeature
-                .computeIfAbsent(columns.get(0), feature -> new HashSet<>())
-                .add(type);
+        callsByFeature.computeIfAbsent(columns.get(0), _ -> new HashSet<>()).add(type);
     }
 
     /**

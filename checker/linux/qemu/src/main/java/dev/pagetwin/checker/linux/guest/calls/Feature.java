@@ -140,7 +140,7 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
 
     /** A feature that no argument value needs. {@link CallTable} knows which types of call need it. */
     static Feature independentOfArguments(String name, String probe, String counter) {
-        return new Feature(name, probe, counter, use -> false);
+        return new Feature(name, probe, counter, _ -> false);
     }
 
     private static Feature of(String name, String probe, Predicate<CallInProgram> neededByArguments) {

@@ -75,7 +75,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     private Map<String, String> pagemapFactsOrUnknown() {
         Map<String, String> facts = state.pagemapFacts();
         if (lacksPagemap()) {
-            facts.replaceAll((name, value) -> RunOutcome.UNKNOWN);
+            facts.replaceAll((_, _) -> RunOutcome.UNKNOWN);
         }
         // For small hugetlb pages, pagemap's "exclusive" bit is unreliable.
         if (!PageReports.isSharingReliable(program) && state.has("present")) {
@@ -87,7 +87,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     private Map<String, String> frameFactsOrUnknown() {
         Map<String, String> facts = frameFacts(/* hasFrame= */ state.has("present"));
         if (lacksPagemap() || mayHaveUnmappedFrame()) {
-            facts.replaceAll((name, value) -> RunOutcome.UNKNOWN);
+            facts.replaceAll((_, _) -> RunOutcome.UNKNOWN);
         }
         // A swapped-out page that mincore(2) finds in memory must be in the swap cache.
         if (hasSwapEntry() && state.has("resident")) {

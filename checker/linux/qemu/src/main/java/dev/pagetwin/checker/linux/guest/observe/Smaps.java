@@ -102,10 +102,10 @@ final class Smaps {
             if (startsVma(line)) {
                 vma = range.describe(line);
                 if (vma != null) {
-                    fields.computeIfAbsent("maps", field -> new ArrayList<>()).add(vma);
+                    fields.computeIfAbsent("maps", _ -> new ArrayList<>()).add(vma);
                 }
             } else if (vma != null) {
-                fields.computeIfAbsent(resultKey(ProcLine.key(line)), field -> new ArrayList<>())
+                fields.computeIfAbsent(resultKey(ProcLine.key(line)), _ -> new ArrayList<>())
                         .add(ProcLine.value(line));
             }
         }

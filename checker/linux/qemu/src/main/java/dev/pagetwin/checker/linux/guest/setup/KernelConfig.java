@@ -70,7 +70,7 @@ public final class KernelConfig {
             if (!line.startsWith("CONFIG_")) {
                 heading = line.replaceFirst("^# ", "");
             } else if (!heading.isEmpty() && !enabled.contains(option)) {
-                lacking.computeIfAbsent(heading, unused -> new ArrayList<>()).add(option);
+                lacking.computeIfAbsent(heading, _ -> new ArrayList<>()).add(option);
             }
         }
         return lacking.entrySet().stream()

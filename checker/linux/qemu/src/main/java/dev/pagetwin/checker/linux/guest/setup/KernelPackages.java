@@ -133,7 +133,7 @@ final class KernelPackages {
         for (String packageName : part.packageNames) {
             Path sibling = sibling(packageName);
             if (Files.isRegularFile(sibling)) {
-                Path unpacked = directoryByPackage.computeIfAbsent(sibling, unused -> unpack(cache, sibling));
+                Path unpacked = directoryByPackage.computeIfAbsent(sibling, _ -> unpack(cache, sibling));
                 if (part.isIn(unpacked)) {
                     return unpacked;
                 }

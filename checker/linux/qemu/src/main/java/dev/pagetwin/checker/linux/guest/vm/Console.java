@@ -39,7 +39,7 @@ final class Console {
                     piece.append(printable ? (char) c : '?');
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             piece.append('\n');
         }
         // One piece for the request in progress, and one for a request that finds QEMU gone.
@@ -50,7 +50,7 @@ final class Console {
     String awaitOutputOfRequest() {
         try {
             return pieces.take();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new GuestException("interrupted");
         }

@@ -30,7 +30,7 @@ public record Footprint(List<Touch> touches) {
 
     /** Returns whether the footprint covers the whole call, with the time of each touch. */
     public boolean complete() {
-        return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.get(touches.size() - 1).time != NO_TIME;
+        return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.getLast().time != NO_TIME;
     }
 
     static Footprint decode(ByteBuffer in) {

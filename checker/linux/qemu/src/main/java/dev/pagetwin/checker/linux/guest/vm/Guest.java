@@ -156,7 +156,7 @@ final class Guest implements AutoCloseable {
         try {
             qemu.getOutputStream().write(request);
             qemu.getOutputStream().flush();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // QEMU has closed the pipe, so it is exiting.
             qemu.onExit().join();
         }
@@ -175,9 +175,9 @@ final class Guest implements AutoCloseable {
         AnswerTimer timer = AnswerTimer.start(limit, () -> sandbox.kill(qemu));
         try {
             receiveAnswer(trace, timer);
-        } catch (IOException e) {
+        } catch (IOException _) {
             throw awaitExitAndExplain(timer);
-        } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
+        } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException _) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
         } finally {
@@ -253,7 +253,7 @@ final class Guest implements AutoCloseable {
                 ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
                 : "ended with exit code " + code;
         List<String> lines = text.strip().lines().toList();
-        String lastLine = lines.isEmpty() ? "" : ": " + lines.get(lines.size() - 1);
+        String lastLine = lines.isEmpty() ? "" : ": " + lines.getLast();
         return new GuestException("QEMU " + ending + lastLine);
     }
 

@@ -83,7 +83,7 @@ public final class MmuTrace {
         // The event is in the last message that starts at or before it.
         Message message = messages.stream()
                 .filter(candidate -> candidate.firstEvent <= index)
-                .reduce((earlier, later) -> later)
+                .reduce((_, later) -> later)
                 .orElseThrow();
         int at = (index - message.firstEvent) * MmuEventDecoder.EVENT_BYTES;
         long[] stack = MmuEventDecoder.kernelStack(message.bytes, at);

@@ -108,7 +108,7 @@ final class RequestEncoder {
         do {
             int size = Math.min(content.length - sent, Protocol.MAX_CALLS * CALL_BYTES);
             // The bytes take the place of the calls in the request, so their size is rounded up to whole calls.
-            int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
+            int calls = Math.ceilDiv(size, CALL_BYTES);
             requests.add(startRequest(
                             Request.WRITE, calls, /* races= */ false, /* profile= */ false, /* argument= */ size, path)
                     .put(content, sent, size)

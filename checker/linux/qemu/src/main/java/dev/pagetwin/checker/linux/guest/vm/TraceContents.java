@@ -165,7 +165,7 @@ final class TraceContents {
     private void addAccess(int call, ByteBuffer payload) {
         Observation.Fault fault = Observation.Fault.values()[payload.get()];
         Content content = Content.of(payload.array(), payload.position());
-        accesses.computeIfAbsent(call, unused -> new ArrayList<>()).add(new Observation.Access(fault, content));
+        accesses.computeIfAbsent(call, _ -> new ArrayList<>()).add(new Observation.Access(fault, content));
     }
 
     /** Decodes a {@code struct result}. */
@@ -183,7 +183,7 @@ final class TraceContents {
 
     /** Decodes a {@code struct point}. */
     private void addPreemptionPoint(int call, ByteBuffer payload) {
-        List<Point> points = preemptionPoints.computeIfAbsent(call, unused -> new ArrayList<>());
+        List<Point> points = preemptionPoints.computeIfAbsent(call, _ -> new ArrayList<>());
         int instructionsSinceCallStart = payload.getInt();
         int instruction = payload.getInt();
         int stackHash = payload.getInt();
@@ -203,7 +203,7 @@ final class TraceContents {
     }
 
     private void appendText(int call, ByteBuffer payload) {
-        StringBuilder text = texts.computeIfAbsent(call, unused -> new StringBuilder());
+        StringBuilder text = texts.computeIfAbsent(call, _ -> new StringBuilder());
         text.append(new String(payload.array(), StandardCharsets.ISO_8859_1));
     }
 

@@ -93,14 +93,14 @@ public final class VmPool implements Vm.Image, AutoCloseable {
             return booting.get();
         } catch (ExecutionException failed) {
             return null;
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return null;
         }
     }
 
     private synchronized @Nullable Vm takeIdle(Call setup) {
-        Deque<Vm> vms = idleVmsBySetup.computeIfAbsent(setup, unused -> new ArrayDeque<>());
+        Deque<Vm> vms = idleVmsBySetup.computeIfAbsent(setup, _ -> new ArrayDeque<>());
         Vm vm = vms.poll();
         // Skip dead VMs. The host's OOM killer may have killed an idle QEMU.
         while (vm != null && vm.hasEnded()) {
@@ -135,7 +135,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized void keep(Call setup, Vm vm) {
-        idleVmsBySetup.computeIfAbsent(setup, unused -> new ArrayDeque<>()).push(vm);
+        idleVmsBySetup.computeIfAbsent(setup, _ -> new ArrayDeque<>()).push(vm);
     }
 
     /** Returns the kernel's symbols. They are read only once, since that costs as much as a boot. */
@@ -149,7 +149,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     @Override
     public <T extends Record> T cachedPerKernel(Class<T> type, Supplier<T> compute) {
-        return type.cast(perKernelCache.computeIfAbsent(type, unused -> compute.get()));
+        return type.cast(perKernelCache.computeIfAbsent(type, _ -> compute.get()));
     }
 
     @Override

@@ -173,7 +173,7 @@ final class CallComparer {
             WorkloadModel model, Set<State> states, Set<Flag> ignored) {
         Map<List<PageSummary>, Set<State>> byPages = new LinkedHashMap<>();
         for (State state : states) {
-            byPages.computeIfAbsent(comparable(model.pages(state), ignored), unused -> new LinkedHashSet<>())
+            byPages.computeIfAbsent(comparable(model.pages(state), ignored), _ -> new LinkedHashSet<>())
                     .add(state);
         }
         return byPages;

@@ -120,7 +120,7 @@ final class CallEnds {
     private void endPath(State state, PlanMove move, SureArrows arrows) {
         if (move.isUnsupported()) {
             // The plan leaves remarks on a move. The last remark says what the model lacks.
-            missingFeatures.add(move.remarks().get(move.remarks().size() - 1).value());
+            missingFeatures.add(move.remarks().getLast().value());
             return;
         }
         // A call that waits for a lock, or has left work half done, is stuck. Its state is no end state, since it could

@@ -44,7 +44,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
      */
     public ConformanceReport forPartialRun() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
-        seen.replaceAll((limit, titles) -> titles.stream().filter(this::wasSeen).toList());
+        seen.replaceAll((_, titles) -> titles.stream().filter(this::wasSeen).toList());
         seen.values().removeIf(List::isEmpty);
         return new ConformanceReport(results, seen);
     }

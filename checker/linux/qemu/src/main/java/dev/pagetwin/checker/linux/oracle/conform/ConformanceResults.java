@@ -115,9 +115,7 @@ public final class ConformanceResults {
     }
 
     void addMismatch(Mismatch mismatch) {
-        mismatches
-                .computeIfAbsent(mismatch.title(), unused -> new ArrayList<>())
-                .add(mismatch);
+        mismatches.computeIfAbsent(mismatch.title(), _ -> new ArrayList<>()).add(mismatch);
     }
 
     /** Records that Linux takes an arrow in a program. */

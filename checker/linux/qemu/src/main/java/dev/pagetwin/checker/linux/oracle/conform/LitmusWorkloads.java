@@ -11,10 +11,9 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -65,11 +64,11 @@ public final class LitmusWorkloads {
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Litmus.Case> cases = Litmus.parse(name, text).cases();
-        Set<Program> lastToFirst = new LinkedHashSet<>(startsOf(cases, /* addedCalls= */ 1));
+        SequencedSet<Program> lastToFirst = new LinkedHashSet<>(startsOf(cases, /* addedCalls= */ 1));
         lastToFirst.addAll(startsOf(cases, /* addedCalls= */ 0));
-        List<Program> starts = new ArrayList<>(lastToFirst);
-        Collections.reverse(starts);
-        return starts.stream().map(start -> followedByEveryCall(name, start)).toList();
+        return lastToFirst.reversed().stream()
+                .map(start -> followedByEveryCall(name, start))
+                .toList();
     }
 
     /** The programs of the cases to which {@code any} has added this many calls. */
@@ -123,7 +122,7 @@ public final class LitmusWorkloads {
      */
     private static KernelWorkload scaledWorkload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.realPagesPerModelPage(start.setup());
-        int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
+        int modelPages = Math.ceilDiv(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
         // Leave out the calls on a single real page, if that is only a part of a page of the model.
         List<Call> following = calls.stream()
@@ -141,13 +140,9 @@ public final class LitmusWorkloads {
         return call.type().takes(Arg.VA) && !call.type().takes(Arg.LEN);
     }
 
-    private static int divideRoundingUp(int pages, int scale) {
-        return (pages + scale - 1) / scale;
-    }
-
     private static Call scaledDown(Call call, int scale) {
         return call.with(Arg.VA, call.va() / scale)
                 .with(Arg.TO, call.get(Arg.TO) / scale)
-                .with(Arg.LEN, divideRoundingUp(call.len(), scale));
+                .with(Arg.LEN, Math.ceilDiv(call.len(), scale));
     }
 }

@@ -100,7 +100,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
-            for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
+            for (PageState endPage : List.of(samples.getFirst(), samples.getLast())) {
                 PageSummary page = abstractPage(workload, state, endPage, descriptors);
                 pageByAddress.put(addressInModel(workload, endPage), page);
             }

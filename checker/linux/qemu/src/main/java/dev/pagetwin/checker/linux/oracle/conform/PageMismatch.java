@@ -117,7 +117,7 @@ record PageMismatch(
      */
     @Override
     public String title() {
-        Call call = program.calls().get(program.calls().size() - 1);
+        Call call = program.calls().getLast();
         String subject = call.type().text() + " on " + PageSummary.of(before.pte(), before.folio()) + ":";
         if (model == null) {
             return subject + " the model cannot finish the call";

@@ -79,7 +79,7 @@ public final class Noise {
                 .findFirst()
                 .orElse(Sighting.ABSENT);
         return switch (sighting) {
-            case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
+            case SHOWN -> new Decision<V>(Cause.BASE, tried.getLast(), tried.size());
             case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, /* witness= */ null, tried.size() - 1);
             case ABSENT ->
                 new Decision<V>(
@@ -92,7 +92,7 @@ public final class Noise {
      * for a crash: a correct kernel never crashes.
      */
     public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
-        return decide(variants, onBase, /* onPatched= */ variant -> true, /* requiredRepeats= */ 0, stop);
+        return decide(variants, onBase, /* onPatched= */ _ -> true, /* requiredRepeats= */ 0, stop);
     }
 
     /**

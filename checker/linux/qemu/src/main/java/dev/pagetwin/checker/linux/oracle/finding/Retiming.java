@@ -114,7 +114,7 @@ public final class Retiming {
         }
         CallRetiming retiming = retimingOf(runner, finding, position);
         return Stream.concat(retiming.withOtherFailingAllocation(), retiming.withOtherDelay())
-                .takeWhile(variant -> runner.cost() < costLimit)
+                .takeWhile(_ -> runner.cost() < costLimit)
                 .map(variant -> finding.withProgram(position.program(), variant.program()));
     }
 
@@ -130,7 +130,7 @@ public final class Retiming {
         if (calls.stream().filter(Retiming::isTimed).count() < 2) {
             return Stream.empty();
         }
-        return UniformShifts.of(finding).takeWhile(variant -> runner.cost() < costLimit);
+        return UniformShifts.of(finding).takeWhile(_ -> runner.cost() < costLimit);
     }
 
     /**

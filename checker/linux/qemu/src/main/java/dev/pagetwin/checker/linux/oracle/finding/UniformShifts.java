@@ -53,6 +53,6 @@ final class UniformShifts {
      */
     private static Call shifted(Call call, Arg arg, int by) {
         // The least value is 1, since 0 would remove the argument.
-        return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
+        return call.has(arg) ? call.with(arg, Math.clamp(call.get(arg) + by, 1, arg.max())) : call;
     }
 }

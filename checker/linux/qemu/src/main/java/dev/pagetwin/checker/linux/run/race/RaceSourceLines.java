@@ -9,7 +9,6 @@ import dev.pagetwin.checker.linux.triage.cex.KernelCexText.PreemptionSite;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -54,8 +53,7 @@ public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup
         points.accesses().headMap(delay, /* inclusive= */ true).values().forEach(before::addAll);
         points.accesses().tailMap(delay, /* inclusive= */ false).values().forEach(after::addAll);
         // Both lists must start with the access that is nearest to the preemption.
-        Collections.reverse(before);
-        return new PreemptionSite(nearestInMm(sourceLines, before), nearestInMm(sourceLines, after));
+        return new PreemptionSite(nearestInMm(sourceLines, before.reversed()), nearestInMm(sourceLines, after));
     }
 
     /** The source line of the first of these instructions that is in mm or file system code; empty if there is none. */

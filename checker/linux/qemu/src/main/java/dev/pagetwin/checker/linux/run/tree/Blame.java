@@ -223,6 +223,6 @@ final class Blame {
             return test;
         }
         // No patch is blamed yet, so the hunks of all patches are equally suspect.
-        return LikeliestLine.addTo(test, GENERIC_FAILURE_KIND, coverage, /* isOfBlamedPatch= */ hunk -> true);
+        return LikeliestLine.addTo(test, GENERIC_FAILURE_KIND, coverage, /* isOfBlamedPatch= */ _ -> true);
     }
 }

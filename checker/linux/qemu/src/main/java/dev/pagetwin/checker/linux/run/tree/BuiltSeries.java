@@ -59,7 +59,7 @@ record BuiltSeries(
     PatchCoverage coverage(Series changes, Build build) {
         return coverages.computeIfAbsent(
                 new Changes(changes, build),
-                unused -> PatchCoverage.of(
+                _ -> PatchCoverage.of(
                         target.request().tree(),
                         changes,
                         build,

@@ -38,7 +38,7 @@ record FailingProgramRuns(KernelPair pair, BaseKernel base) {
     private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
         try {
             return programs.apply(runner);
-        } catch (GuestException | Runner.Crash e) {
+        } catch (GuestException | Runner.Crash _) {
             return new BitSet();
         }
     }

@@ -171,7 +171,7 @@ final class LinuxRun {
                         /* indexing= */ null,
                         /* baseFeatures= */ UnaryOperator.identity(),
                         ChangeResults.Policy.LENIENT,
-                        /* needsMoreCoverage= */ executed -> false,
+                        /* needsMoreCoverage= */ _ -> false,
                         /* firstTransitions= */ List.of(),
                         /* changedSourceFunctions= */ Set.of()));
     }

@@ -157,7 +157,7 @@ public record LinuxTarget(
     /** Builds the kernels, runs a command that needs none of the user's own tests, and shuts the VMs down. */
     private RunResult buildAndRun(RunContext context, Function<LinuxRun, RunResult> command) {
         try (SeriesUnderTest series = new SeriesUnderTest(this)) {
-            return series.prepareAndRun(UserTests.NONE, context, (linuxRun, unusedTests) -> command.apply(linuxRun));
+            return series.prepareAndRun(UserTests.NONE, context, (linuxRun, _) -> command.apply(linuxRun));
         }
     }
 }

@@ -54,7 +54,7 @@ public final class ClusterEngine implements Engine {
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
         for (VmConfig vm : campaign.vms()) {
             for (Path file : List.of(vm.image(), vm.initramfs())) {
-                files.computeIfAbsent(file.toString(), name -> cluster.share(Campaign.bytes(file)));
+                files.computeIfAbsent(file.toString(), _ -> cluster.share(Campaign.bytes(file)));
             }
         }
         this.cluster = cluster;
@@ -64,7 +64,7 @@ public final class ClusterEngine implements Engine {
                 UUID.randomUUID(),
                 Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
                 files);
-        this.stopQuery = cluster.callback(unused -> String.valueOf(stop.shouldStop()));
+        this.stopQuery = cluster.callback(_ -> String.valueOf(stop.shouldStop()));
     }
 
     @Override

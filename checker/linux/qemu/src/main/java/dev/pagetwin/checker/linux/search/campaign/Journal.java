@@ -101,7 +101,7 @@ public final class Journal implements Engine {
         coverage.or(result.coverage());
         result.transitions().replaceAll(tested -> {
             Transition transition = tested.transition();
-            BitSet knownCode = codeByCategory.computeIfAbsent(Category.of(transition), absent -> new BitSet());
+            BitSet knownCode = codeByCategory.computeIfAbsent(Category.of(transition), _ -> new BitSet());
             boolean isNew = tested.code().addToAndReportGrowth(knownCode);
             return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });

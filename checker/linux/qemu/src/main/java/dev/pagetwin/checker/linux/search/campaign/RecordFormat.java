@@ -42,7 +42,7 @@ final class RecordFormat {
         T value;
         try {
             value = gson.fromJson(json, type);
-        } catch (JsonParseException | NumberFormatException e) {
+        } catch (JsonParseException | NumberFormatException _) {
             throw otherFormat();
         }
         // Gson ignores unknown and missing fields. Encoding the value again shows whether there were any.

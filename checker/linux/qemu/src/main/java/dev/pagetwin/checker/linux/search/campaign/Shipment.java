@@ -127,7 +127,7 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
         boolean isDriverProcess = origin.process().equals(PROCESS);
         KernelCache cache = isDriverProcess ? KernelCache.at(origin.cache()) : KernelCache.standard();
         // Setup downloads what this machine lacks. Its messages are discarded.
-        Setup setup = new Setup(cache, origin.mirror(), /* log= */ line -> {}, /* progress= */ activity -> {}, stop);
+        Setup setup = new Setup(cache, origin.mirror(), /* log= */ _ -> {}, /* progress= */ _ -> {}, stop);
         Campaign campaign = origin.campaign();
         List<Path> copies = new ArrayList<>();
         List<VmPool> pools = new ArrayList<>();

@@ -116,7 +116,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     }
 
     private FunctionTests testsOf(int function) {
-        return testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
+        return testsByFunction.computeIfAbsent(function, _ -> new FunctionTests());
     }
 
     /** Returns the functions in which the code lies, as ascending positions in {@link #functions}. */

@@ -50,7 +50,7 @@ public final class IneffectiveSettings {
                 ineffectiveInEveryRun(programs, namesSwap, runner).forEach((setting, reason) -> {
                     String warning = describe(setting, reason, firstCase, namesSwap);
                     casesByWarning
-                            .computeIfAbsent(warning, absent -> new ArrayList<>())
+                            .computeIfAbsent(warning, _ -> new ArrayList<>())
                             .add(firstCase);
                 });
             }

@@ -42,7 +42,7 @@ public final class LitmusResults {
     LitmusResults() {}
 
     CaseRuns runsOf(Litmus.Case testCase) {
-        return runsByCase.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
+        return runsByCase.computeIfAbsent(testCase.key(), _ -> new CaseRuns());
     }
 
     /** Adds the counters, coverage and failures of a job, which is a batch of runs of one case. */

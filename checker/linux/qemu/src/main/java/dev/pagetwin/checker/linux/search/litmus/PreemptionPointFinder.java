@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class PreemptionPointFinder {
     /** Only the timing of the runs is needed here, not whether they pass. */
-    private static final Consumer<Outcome> IGNORE_OUTCOME = outcome -> {};
+    private static final Consumer<Outcome> IGNORE_OUTCOME = _ -> {};
 
     private final Profile realRun;
     private final Profile recordedRun;
@@ -141,8 +141,8 @@ public final class PreemptionPointFinder {
             }
             int realTime = access.time() + lag.getValue();
             int ownDelay = delayFor(realTime);
-            int delay = hasTwoCpus ? ownDelay : delayBySection.computeIfAbsent(access.section(), absent -> ownDelay);
-            accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(access.instruction());
+            int delay = hasTwoCpus ? ownDelay : delayBySection.computeIfAbsent(access.section(), _ -> ownDelay);
+            accesses.computeIfAbsent(delay, _ -> new ArrayList<>()).add(access.instruction());
         }
         return accesses;
     }
@@ -158,7 +158,7 @@ public final class PreemptionPointFinder {
         Map<Integer, Deque<Integer>> realTimesByStack = new HashMap<>();
         for (Trace.Point point : realRun.points()) {
             realTimesByStack
-                    .computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
+                    .computeIfAbsent(point.context(), _ -> new ArrayDeque<>())
                     .add(timeOf(point));
         }
         NavigableMap<Integer, Integer> lagByTime = new TreeMap<>(Map.of(0, 0));
@@ -180,6 +180,6 @@ public final class PreemptionPointFinder {
 
     /** The delay with which an interrupt arrives at this time of the real run. */
     private int delayFor(int time) {
-        return Math.max(0, Math.min(Arg.DELAY.max(), time - interruptLatency));
+        return Math.clamp(time - interruptLatency, 0, Arg.DELAY.max());
     }
 }

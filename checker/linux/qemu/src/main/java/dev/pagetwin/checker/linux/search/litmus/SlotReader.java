@@ -58,7 +58,7 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
     private static Layout readLayoutFromBtf(Runner runner) {
         try {
             return runner.image().cachedPerKernel(Layout.class, () -> StockLayout.read(runner));
-        } catch (Unsupported e) {
+        } catch (Unsupported _) {
             // The values then stay unknown, and the report says so.
             return Layout.NONE;
         }

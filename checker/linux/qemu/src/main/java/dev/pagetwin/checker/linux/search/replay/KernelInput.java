@@ -60,7 +60,7 @@ public sealed interface KernelInput {
             if (ops.isEmpty()) {
                 return false;
             }
-            Op lastOp = ops.get(ops.size() - 1);
+            Op lastOp = ops.getLast();
             return functions.contains(Ops.kindOf(lastOp).kernelFunction());
         }
     }

@@ -148,7 +148,7 @@ public final class AddressSpace {
     }
 
     Call lastCall() {
-        return calls.get(calls.size() - 1);
+        return calls.getLast();
     }
 
     public Memory memory() {

@@ -90,7 +90,7 @@ final class DimensionParser {
     }
 
     private void addItem(String keyword, List<String> guard, String text) {
-        Value value = values.get(values.size() - 1);
+        Value value = values.getLast();
         switch (keyword) {
             case "needs" -> value.needs().add(new Guarded<>(guard, words(text)));
             case "steps" -> value.steps().add(new Guarded<>(guard, BuildStep.parse(text)));

@@ -56,7 +56,7 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
         boolean hasExplicitLength = mmap.len() > 1;
         int pages = hasExplicitLength ? mmap.len() * SMALLEST_PAGE_SIZE / kernel.pageSize() : folioPages(kernel, setup);
         List<Integer> windows = windows(setup, mmap, pages);
-        int endOfLastWindow = windows.get(windows.size() - 1) + pages;
+        int endOfLastWindow = windows.getLast() + pages;
         // BELOW is the number of pages that lie below a page table boundary. If a setting asks for such a boundary, put
         // it in the middle of the folio.
         int pagesBelowBoundary = setup.has(Arg.BELOW) ? (pages + 1) / 2 : 0;

@@ -96,7 +96,7 @@ final class DifferenceChains extends TransitionSource {
 
     /** Chooses the moves of a state's next turn, and remembers them. */
     private List<Move> chooseMoves(DifferingState candidate) {
-        Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), absent -> new HashSet<>());
+        Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), _ -> new HashSet<>());
         List<Move> moves = chooseUnplannedMoves(candidate, planned);
         planned.addAll(moves);
         return moves;

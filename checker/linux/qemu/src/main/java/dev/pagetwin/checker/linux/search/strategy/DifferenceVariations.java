@@ -70,7 +70,7 @@ final class DifferenceVariations {
         List<Value> otherValues = dice.shuffled(Dimension.VALUES);
         otherValues.removeAll(cause.state().start().values());
         TryCounts<Value> tries =
-                triedValuesByDifference.computeIfAbsent(cause.differingProperties(), absent -> new TryCounts<>());
+                triedValuesByDifference.computeIfAbsent(cause.differingProperties(), _ -> new TryCounts<>());
         List<List<Value>> changes = new ArrayList<>();
         changes.add(drawDefaultValues());
         for (Value value : tries.takeLeastTried(otherValues, count - 1)) {
@@ -81,8 +81,6 @@ final class DifferenceVariations {
 
     /** Returns a random half of the default start state's values. */
     private List<Value> drawDefaultValues() {
-        return StartState.DEFAULT.values().stream()
-                .filter(value -> dice.oneIn(2))
-                .toList();
+        return StartState.DEFAULT.values().stream().filter(_ -> dice.oneIn(2)).toList();
     }
 }

@@ -93,7 +93,7 @@ final class DistantStates extends TransitionSource {
     /** Plans an undirected batch: a test of the state without any call, and the calls ("moves") tried least so far. */
     private TransitionPlan anyCallsIn(State state) {
         List<Move> moves = new ArrayList<>(List.of(Move.NO_CALL));
-        moves.addAll(planner.leastTriedMoves(state, /* wanted= */ move -> true, MANY_CALLS));
+        moves.addAll(planner.leastTriedMoves(state, /* wanted= */ _ -> true, MANY_CALLS));
         return planner.plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
@@ -107,7 +107,7 @@ final class DistantStates extends TransitionSource {
             return nextStart();
         }
         TryCounts<Dimension.Value> tries =
-                triedValuesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
+                triedValuesByPath.computeIfAbsent(transition.reach().path(), _ -> new TryCounts<>());
         List<Dimension.Value> leastTried = tries.takeLeastTried(dice.shuffled(Dimension.VALUES), VALUES_CHANGED);
         return transition.from().start().with(leastTried);
     }

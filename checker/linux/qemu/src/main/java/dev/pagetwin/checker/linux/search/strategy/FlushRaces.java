@@ -186,7 +186,7 @@ final class FlushRaces implements Source {
 
         /** Whether state and call are those of the earlier test, which is the last candidate. */
         private boolean isEarlierTest(State state, AddressSpace space, Move tested) {
-            State earlierState = states.get(states.size() - 1);
+            State earlierState = states.getLast();
             return state.equals(earlierState) && space.place(tested).equals(space.place(move));
         }
 

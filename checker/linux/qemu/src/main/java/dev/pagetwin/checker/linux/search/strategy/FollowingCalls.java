@@ -87,7 +87,7 @@ final class FollowingCalls extends TransitionSource {
         State after = transition.after();
         AvailableMoves available = planner.availableMoves(after);
         int pathHash = transition.reach().path();
-        TryCounts<Move> tries = triedStateChangesByPathHash.computeIfAbsent(pathHash, absent -> new TryCounts<>());
+        TryCounts<Move> tries = triedStateChangesByPathHash.computeIfAbsent(pathHash, _ -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));

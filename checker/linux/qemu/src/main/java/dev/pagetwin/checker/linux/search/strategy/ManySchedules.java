@@ -109,7 +109,7 @@ final class ManySchedules implements Source {
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> stateCalls = space.program().calls();
             Call testedCall = RaceRunner.adaptToThread(space.place(move), /* thread= */ 0);
-            Call lastStateCall = RaceRunner.adaptToThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
+            Call lastStateCall = RaceRunner.adaptToThread(stateCalls.getLast(), /* thread= */ 1);
             if (partner.equals(LAST_CALL_OF_STATE)) {
                 AddressSpace beforeLastCall =
                         space.rebuiltWith(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));

@@ -38,6 +38,6 @@ final class MoveNovelty {
     }
 
     private int[] triesOf(Move move) {
-        return triesWithValue.computeIfAbsent(move, absent -> new int[Dimension.VALUES.size()]);
+        return triesWithValue.computeIfAbsent(move, _ -> new int[Dimension.VALUES.size()]);
     }
 }

@@ -77,7 +77,7 @@ final class RacePartners {
                     candidates.stream().filter(move -> hasRole(move, role)).toList();
             List<CallType> types = moves.stream().map(Move::type).toList();
             TryCounts<CallType> tries = triedPartners.computeIfAbsent(
-                    new PartnerKey(source, role, transition.reach().path()), absent -> new TryCounts<>());
+                    new PartnerKey(source, role, transition.reach().path()), _ -> new TryCounts<>());
             List<CallType> leastTried = tries.takeLeastTried(types, 1);
             if (!leastTried.isEmpty()) {
                 Move firstOfThatType = moves.get(types.indexOf(leastTried.get(0)));

@@ -103,7 +103,7 @@ final class RacePlanner {
         for (PassedRace schedule : result.schedules()) {
             List<CallType> types =
                     schedule.race().calls().stream().map(Call::type).toList();
-            byRace.computeIfAbsent(new CallsInState(schedule.from(), types), absent -> new ArrayList<>())
+            byRace.computeIfAbsent(new CallsInState(schedule.from(), types), _ -> new ArrayList<>())
                     .add(schedule);
         }
         return byRace.values();

@@ -77,7 +77,7 @@ final class TransitionGroups {
             Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
             if (RacePlanner.mayRace(novel.transition())) {
                 GroupKey key = new GroupKey(CallOnFolio.of(novel.transition()), novel.distance());
-                Group group = groups.computeIfAbsent(key, absent -> new Group(novel.distance()));
+                Group group = groups.computeIfAbsent(key, _ -> new Group(novel.distance()));
                 group.transitions.add(novel.transition());
             }
         }

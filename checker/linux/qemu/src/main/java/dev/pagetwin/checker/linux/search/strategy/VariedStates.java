@@ -58,7 +58,7 @@ final class VariedStates extends TransitionSource {
         for (Transition transition : queue.nextTransitions(TRANSITIONS_PER_JOB)) {
             CallOnPath call =
                     new CallOnPath(transition.move().type(), transition.reach().path());
-            TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(call, absent -> new TryCounts<>());
+            TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(call, _ -> new TryCounts<>());
             plans.addAll(variations(transition, tries, STATES_PER_JOB / TRANSITIONS_PER_JOB));
         }
         return plans;
@@ -124,6 +124,6 @@ final class VariedStates extends TransitionSource {
         State nearerDefault = new StateBlender(corpus, dice).stateTowards(transition, StartState.DEFAULT);
         return new State(
                 nearerDefault.start(),
-                nearerDefault.moves().stream().filter(move -> !dice.oneIn(3)).toList());
+                nearerDefault.moves().stream().filter(_ -> !dice.oneIn(3)).toList());
     }
 }

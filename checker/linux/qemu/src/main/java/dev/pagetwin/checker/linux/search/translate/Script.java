@@ -128,7 +128,7 @@ final class Script {
     void addFinalReads(boolean canReclaim) throws Untranslatable {
         // Make the unreadable ranges readable.
         addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
-        addOnMappedRanges(Call.of(CallType.READ), vma -> true);
+        addOnMappedRanges(Call.of(CallType.READ), _ -> true);
         addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
         // MADV_PAGEOUT is not enough for shared pages, nor for pages that stay in the swap cache.
         boolean mayShare = liveProcesses().size() > 1;
@@ -136,7 +136,7 @@ final class Script {
         if (canReclaim && (mayShare || staysInSwapCache)) {
             reclaimAll();
         }
-        addOnMappedRanges(Call.of(CallType.READ), vma -> true);
+        addOnMappedRanges(Call.of(CallType.READ), _ -> true);
     }
 
     /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */

@@ -102,6 +102,6 @@ final class CompiledCode {
     /** Returns the {@code #if} arms of a file, which tell the lines that the preprocessor has left out. */
     Conditionals conditionals(SourceFile file) {
         return conditionalsByPath.computeIfAbsent(
-                file.path(), unused -> Conditionals.of(file, table, tree.enabledOptions()));
+                file.path(), _ -> Conditionals.of(file, table, tree.enabledOptions()));
     }
 }

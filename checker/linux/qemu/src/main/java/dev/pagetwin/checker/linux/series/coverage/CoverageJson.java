@@ -26,9 +26,7 @@ record CoverageJson(
         return new CoverageJson(
                 report.linesExpectedToRun(),
                 report.count(ChangedLine.Status.RAN),
-                report.linesByFunction(line -> true).stream()
-                        .map(FunctionJson::of)
-                        .toList(),
+                report.linesByFunction(_ -> true).stream().map(FunctionJson::of).toList(),
                 report.gaps().stream().map(GapJson::of).toList(),
                 report.knobs().stream().map(KnobJson::of).toList(),
                 report.hunks().stream().map(HunkJson::of).toList());

@@ -187,7 +187,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 if (line.isExpectedToRun()) {
                     // A deleted line has no number in the patched file, so it is reported at its hunk's line.
                     int number = line.deleted() ? hunk.line() : line.number();
-                    files.computeIfAbsent(line.path(), path -> new TreeMap<>())
+                    files.computeIfAbsent(line.path(), _ -> new TreeMap<>())
                             .merge(number, line.ran(), Boolean::logicalAnd);
                 }
             }

@@ -88,7 +88,7 @@ final class GapFinder {
             for (ChangedLine line : hunk.lines()) {
                 if (line.status() == Status.NEVER_RAN) {
                     GapKey key = new GapKey(line.path(), line.function(), lastCondition(line));
-                    groups.computeIfAbsent(key, absent -> new ArrayList<>()).add(line);
+                    groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(line);
                 }
             }
         }

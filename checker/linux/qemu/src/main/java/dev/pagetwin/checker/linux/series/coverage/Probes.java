@@ -135,11 +135,9 @@ final class Probes {
         if (function.isEmpty()) {
             return Probe.OPTIMISED_AWAY;
         }
-        Unit signature = function.get(0);
+        Unit signature = function.getFirst();
         Probe body = code.probeOfLines(
-                file.path(),
-                signature.first(),
-                function.get(function.size() - 1).last());
+                file.path(), signature.first(), function.getLast().last());
         long statements =
                 function.stream().filter(unit -> unit.is(Kind.STATEMENT)).count();
         if (!body.hasInstructions() && statements <= 1 && !code.isAmbiguousDefinition(file, signature)) {

@@ -59,7 +59,7 @@ final class Reachability {
 
     /** Returns why neither a function nor its inlined copies can run. Empty if one may run, or no reason is found. */
     Optional<Reason> whyUnreachable(SourceFunction function) {
-        return reasonByFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
+        return reasonByFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), _ -> {
             CallerSearch search = newSearch();
             return search.canRunFunction(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });

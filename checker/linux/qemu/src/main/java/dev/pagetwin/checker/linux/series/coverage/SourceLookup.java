@@ -78,7 +78,7 @@ public final class SourceLookup {
         for (Map.Entry<Long, List<InlinePosition>> function :
                 addr2Line.inlineChains(addresses).entrySet()) {
             List<InlinePosition> chain = function.getValue();
-            InlinePosition inRealFunction = chain.get(chain.size() - 1);
+            InlinePosition inRealFunction = chain.getLast();
             files.put(
                     Trace.instructionNumber(function.getKey()),
                     inRealFunction.line().path());

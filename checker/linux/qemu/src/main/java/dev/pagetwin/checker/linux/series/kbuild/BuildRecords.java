@@ -100,7 +100,7 @@ record BuildRecords(Workspace workspace) {
         Map<String, List<Path>> byTopDirectory = new HashMap<>();
         for (String target : targets) {
             byTopDirectory
-                    .computeIfAbsent(target.split("/")[0], top -> new ArrayList<>())
+                    .computeIfAbsent(target.split("/")[0], _ -> new ArrayList<>())
                     .add(resolve(target).commandFile());
         }
         return byTopDirectory;

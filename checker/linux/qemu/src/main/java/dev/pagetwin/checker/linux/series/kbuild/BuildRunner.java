@@ -55,7 +55,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
 
     /** Runs a program that writes to make's output directory, and shows the text {@code phase} as the progress. */
     MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
-        return run(environment, program, soFar -> progress.reportPhase(phase));
+        return run(environment, program, _ -> progress.reportPhase(phase));
     }
 
     /**

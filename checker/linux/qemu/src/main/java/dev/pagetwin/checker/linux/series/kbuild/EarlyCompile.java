@@ -64,7 +64,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         try {
             compileOnly(series.base(), sources);
             return true;
-        } catch (BadInput e) {
+        } catch (BadInput _) {
             // The real build of the base will report this error.
             return false;
         }

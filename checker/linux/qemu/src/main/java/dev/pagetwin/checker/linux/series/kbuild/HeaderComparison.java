@@ -155,7 +155,7 @@ final class HeaderComparison {
         }
         try {
             return changedMacros.mayAffect(oldPreprocessor.read(command).code(), headers);
-        } catch (MustCompile e) {
+        } catch (MustCompile _) {
             // The old output is unusable. compareFiles() will fail in the same way, and record the reason.
             return true;
         }

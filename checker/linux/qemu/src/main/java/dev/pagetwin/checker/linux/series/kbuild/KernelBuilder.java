@@ -194,7 +194,7 @@ public final class KernelBuilder implements AutoCloseable {
     public void close() {
         try (cache) {
             cache.trim(cacheLimit);
-        } catch (IOException | UncheckedIOException e) {
+        } catch (IOException | UncheckedIOException _) {
             // Failing to trim the cache must not hide the result of the user's test. The next run trims it again.
         }
     }

@@ -63,7 +63,7 @@ final class Leases {
                 Integer.toUnsignedLong(root.relativize(entry).toString().hashCode());
         try {
             return channel.tryLock(rangeIndex * BYTES_PER_ENTRY + offset, bytes, /* shared= */ false);
-        } catch (OverlappingFileLockException e) {
+        } catch (OverlappingFileLockException _) {
             // This process itself holds an overlapping lock.
             return null;
         }

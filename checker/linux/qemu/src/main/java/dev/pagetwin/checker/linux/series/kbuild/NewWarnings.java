@@ -41,7 +41,7 @@ record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
         Make make = workspace.configure(workspace.baseJob(), sources).make();
         try {
             make.compileOnly(sources);
-        } catch (CompileError e) {
+        } catch (CompileError _) {
             // Compiled exactly as kbuild asks, a file may fail, for example under -Werror. Its warnings are still
             // recorded.
         }

@@ -127,9 +127,8 @@ final class SeriesWorkspace {
      */
     void runLockedUnlessCached(BooleanSupplier isCached, LockedWork work) throws IOException {
         while (!isCached.getAsBoolean()) {
-            boolean gotLock = workspace
-                    .cache()
-                    .tryRunLocked(workspace.directory(), lockedDirectory -> runUnlessCached(isCached, work));
+            boolean gotLock =
+                    workspace.cache().tryRunLocked(workspace.directory(), _ -> runUnlessCached(isCached, work));
             if (gotLock) {
                 return;
             }

@@ -25,7 +25,7 @@ final class Notes {
     private final Map<Kind, Set<String>> items = new EnumMap<>(Kind.class);
 
     void add(Kind kind, String item) {
-        items.computeIfAbsent(kind, unused -> new LinkedHashSet<>()).add(item);
+        items.computeIfAbsent(kind, _ -> new LinkedHashSet<>()).add(item);
     }
 
     List<String> lines() {

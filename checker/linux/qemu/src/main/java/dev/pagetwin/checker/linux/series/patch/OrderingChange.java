@@ -111,7 +111,7 @@ public record OrderingChange(String path, String primitive) {
         for (Unit unit : file.units()) {
             if (!unit.isStructural()) {
                 statements
-                        .computeIfAbsent(definitionName(file, unit), unused -> new ArrayList<>())
+                        .computeIfAbsent(definitionName(file, unit), _ -> new ArrayList<>())
                         .add(new Statement(unit.words(), unit.depth()));
             }
         }

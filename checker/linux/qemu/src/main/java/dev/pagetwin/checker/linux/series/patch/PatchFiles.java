@@ -153,7 +153,7 @@ record PatchFiles(Git git, Notes notes) {
                         name + ": has more than " + MAX_UNPACKED_MEGABYTES + " MB, which is too large for a series");
             }
             return new String(text, ISO_8859_1);
-        } catch (IOException e) {
+        } catch (IOException _) {
             throw new BadInput(name + ": the gzip file is damaged");
         }
     }

@@ -156,7 +156,7 @@ record PatchMail(
         try {
             boolean hasTimeZone = date.matches(".*[+-]\\d+");
             return DateTimeFormatter.RFC_1123_DATE_TIME.parse(hasTimeZone ? date : date + " GMT", Instant::from);
-        } catch (DateTimeParseException e) {
+        } catch (DateTimeParseException _) {
             return Instant.EPOCH;
         }
     }

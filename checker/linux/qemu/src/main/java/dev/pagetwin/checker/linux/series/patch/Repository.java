@@ -92,8 +92,8 @@ final class Repository {
         if (commits.isEmpty()) {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
-        String baseCommit = commits.get(0).id() + "^";
-        String lastCommit = commits.get(commits.size() - 1).id();
+        String baseCommit = commits.getFirst().id() + "^";
+        String lastCommit = commits.getLast().id();
         Map<String, Overlay.Entry> base = filesThatDifferFromDisk(baseCommit);
         // That comparison with the disk ignores untracked files. A file that the range adds may be on disk but
         // untracked, and the base must list it as absent. Comparing with the last commit finds such files.

@@ -56,7 +56,7 @@ final class ScratchTree {
             return !path.isEmpty()
                     && !Path.of(path).isAbsolute()
                     && Stream.of(path.split("/")).noneMatch(Set.of("..", ".git")::contains);
-        } catch (InvalidPathException e) {
+        } catch (InvalidPathException _) {
             return false;
         }
     }

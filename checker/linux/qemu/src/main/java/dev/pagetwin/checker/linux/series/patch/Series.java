@@ -150,7 +150,7 @@ public record Series(
         if (patches.isEmpty()) {
             return "";
         }
-        return patches.size() == 1 ? patches.get(0).subject() : description;
+        return patches.size() == 1 ? patches.getFirst().subject() : description;
     }
 
     /** Returns the series that reverts this series in a single patch. Its base is the patched kernel. */
@@ -162,6 +162,6 @@ public record Series(
 
     /** The kernel after the last patch. */
     public Overlay patched() {
-        return patches.isEmpty() ? base : patches.get(patches.size() - 1).after();
+        return patches.isEmpty() ? base : patches.getLast().after();
     }
 }

@@ -99,7 +99,7 @@ public final class ChangedHeaders {
         }
         // An arm is one branch of the #ifndef. A guard has no #else, and its #endif is the file's last line of code.
         List<IfSection.Arm> arms = IfSection.in(file).get(0).arms();
-        int lastLine = tokens.get(tokens.size() - 1).line();
+        int lastLine = tokens.getLast().line();
         boolean coversFile = arms.size() == 1 && arms.get(0).last() == lastLine;
         return coversFile ? tokens.get(2).text() : "";
     }

@@ -141,7 +141,7 @@ final class ElfObject {
         header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
         // The section table must be aligned, so round its offset up to a multiple of 8 bytes.
         int endOfContents = file.limit() + contents.length;
-        int sectionTableOffset = (endOfContents + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
+        int sectionTableOffset = Math.ceilDiv(endOfContents, Long.BYTES) * Long.BYTES;
         ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)
                 .order(file.order());
         result.put(file.array()).put(contents);

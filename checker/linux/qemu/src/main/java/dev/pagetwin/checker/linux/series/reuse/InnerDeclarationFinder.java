@@ -57,7 +57,7 @@ final class InnerDeclarationFinder {
             return false;
         }
         // A name made with __COUNTER__ is unique, so no other code can refer to it.
-        String name = leadingWords.get(leadingWords.size() - 1);
+        String name = leadingWords.getLast();
         if (name.contains(Preprocessed.COUNTER)) {
             return false;
         }

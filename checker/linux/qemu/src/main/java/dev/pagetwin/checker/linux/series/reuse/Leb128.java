@@ -34,7 +34,7 @@ final class Leb128 {
 
     static byte[] encodeSigned(int value) {
         int bitsWithSign = Integer.SIZE + 1 - Integer.numberOfLeadingZeros(value < 0 ? ~value : value);
-        byte[] bytes = new byte[(bitsWithSign + BITS_PER_BYTE - 1) / BITS_PER_BYTE];
+        byte[] bytes = new byte[Math.ceilDiv(bitsWithSign, BITS_PER_BYTE)];
         for (int i = 0; i < bytes.length; i++) {
             int sevenBits = (value >> (BITS_PER_BYTE * i)) & VALUE_MASK;
             boolean isLast = i + 1 == bytes.length;

@@ -88,7 +88,7 @@ public final class MovedLines {
                 new DebugEntries(object, program.files(), this).renumber();
             }
             return program.renumber(this);
-        } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
+        } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException _) {
             throw new MustCompile("the object has an unknown format");
         }
     }

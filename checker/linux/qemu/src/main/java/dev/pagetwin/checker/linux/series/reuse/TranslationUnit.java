@@ -61,7 +61,7 @@ public final class TranslationUnit {
                 liveFromStart.add(index);
             } else {
                 unit.indexesByName
-                        .computeIfAbsent(declaration.nameIfRemovable(), name -> new ArrayList<>())
+                        .computeIfAbsent(declaration.nameIfRemovable(), _ -> new ArrayList<>())
                         .add(index);
             }
         }

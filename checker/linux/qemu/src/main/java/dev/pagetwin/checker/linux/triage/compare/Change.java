@@ -128,7 +128,7 @@ public record Change(
             return null;
         }
         try (Runner runner = new Runner(kernel)) {
-            MeteredKernel metered = new MeteredKernel(runner, /* listener= */ unused -> {});
+            MeteredKernel metered = new MeteredKernel(runner, /* listener= */ _ -> {});
             MeteredKernel.Observed seen = metered.observe(/* earlier= */ null, beforeCall, whole);
             return seen.outcome().failure() == null ? seen.behaviour() : null;
         }

@@ -66,7 +66,7 @@ final class DisturbedRuns {
 
     /** Runs the base, the kernel without the patch. The result is cached. */
     Observed onBase(Disturbance disturbance) {
-        return baseRuns.computeIfAbsent(disturbance, key -> run(comparer.base(), disturbance));
+        return baseRuns.computeIfAbsent(disturbance, _ -> run(comparer.base(), disturbance));
     }
 
     /** Runs the patched kernel. The result is cached. If the run fails, the failure is recorded for the report. */
@@ -93,6 +93,6 @@ final class DisturbedRuns {
         int stateBuildingCalls = transition.program().calls().size() - 1;
         Program beforeCall = ProgramSlice.through(delayed, prelude.size() + sleepCalls + stateBuildingCalls);
         Program allocations = disturbance.allocatingProgram(program.setup());
-        return new MeteredKernel(runner, /* listener= */ unused -> {}).observe(allocations, beforeCall, delayed);
+        return new MeteredKernel(runner, /* listener= */ _ -> {}).observe(allocations, beforeCall, delayed);
     }
 }

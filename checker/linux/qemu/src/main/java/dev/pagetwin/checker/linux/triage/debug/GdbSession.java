@@ -79,8 +79,8 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         try (Runner runner = new Runner(listening)) {
             boolean survivedEarlierPrograms = Recorder.runEarlierPrograms(runner, programs);
             if (survivedEarlierPrograms) {
-                end = startInOwnThread(runner.vm(), programs.get(programs.size() - 1), hooks)
-                        .thenApply(trace -> whyNoStop)
+                end = startInOwnThread(runner.vm(), programs.getLast(), hooks)
+                        .thenApply(_ -> whyNoStop)
                         .exceptionally(GdbSession::causeOf);
             }
             while (!end.isDone() && !stop.shouldStop()) {

@@ -87,7 +87,7 @@ public final class Recorder {
 
     /** Runs all programs but the last, and returns whether the kernel can go on. */
     static boolean runEarlierPrograms(Runner runner, List<Program> programs) {
-        runner.reset(programs.get(0).setup());
+        runner.reset(programs.getFirst().setup());
         for (Program earlier : programs.subList(0, programs.size() - 1)) {
             if (runner.runNext(earlier, /* profile= */ false).hasCrashed()) {
                 return false;
@@ -124,6 +124,6 @@ public final class Recorder {
     }
 
     private static Program last(List<Program> programs) {
-        return programs.get(programs.size() - 1);
+        return programs.getLast();
     }
 }

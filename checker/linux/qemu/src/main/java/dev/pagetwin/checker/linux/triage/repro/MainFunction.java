@@ -97,8 +97,8 @@ final class MainFunction {
     private List<Call> callsToMake() {
         List<Call> calls = new ArrayList<>(
                 failure.mismatch() == null ? program.calls() : program.calls().subList(0, failure.call()));
-        while (!calls.isEmpty() && calls.get(calls.size() - 1).type() == CallType.EXIT) {
-            calls.remove(calls.size() - 1);
+        while (!calls.isEmpty() && calls.getLast().type() == CallType.EXIT) {
+            calls.removeLast();
         }
         return calls;
     }

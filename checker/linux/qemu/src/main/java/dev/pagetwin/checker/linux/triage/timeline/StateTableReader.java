@@ -79,8 +79,7 @@ final class StateTableReader {
         for (Pause pause : plan.pauses()) {
             int call = pause.lastCall();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
-                boolean isLastStep =
-                        call == plan.pauses().get(plan.pauses().size() - 1).lastCall();
+                boolean isLastStep = call == plan.pauses().getLast().lastCall();
                 SortedSet<PageAddress> shown = new TreeSet<>();
                 shown.addAll(pagesToShow(tested.pagesAfter(previousCall), tested.pagesAfter(call), isLastStep));
                 shown.addAll(pagesToShow(base.pagesAfter(previousCall), base.pagesAfter(call), isLastStep));
@@ -127,7 +126,7 @@ final class StateTableReader {
                     address.mm(),
                     readingOf(base, address).words(),
                     readingOf(tested, address).words());
-            groups.computeIfAbsent(key, unused -> new ArrayList<>()).add(address);
+            groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(address);
         }
         return groups.values().stream()
                 .map(pages -> new PageRow(

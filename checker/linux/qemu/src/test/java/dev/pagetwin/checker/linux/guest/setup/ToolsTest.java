@@ -45,7 +45,7 @@ class ToolsTest {
 
     private Setup setup() {
         Mirror empty = new Mirror("file:" + temp.resolve("mirror"), Mirror.KEYRING, /* expired= */ false);
-        return new Setup(cache, empty, messages::add, activity -> {}, Stop.NEVER);
+        return new Setup(cache, empty, messages::add, _ -> {}, Stop.NEVER);
     }
 
     private static Path script(Path file, String... lines) throws IOException {
@@ -263,8 +263,7 @@ class ToolsTest {
     /** Asks for the toolchain of the cache that is its argument. */
     public static void main(String[] arguments) {
         Mirror empty = new Mirror("file:/nonexistent", Mirror.KEYRING, /* expired= */ false);
-        new Setup(KernelCache.at(Path.of(arguments[0])), empty, System.err::println, activity -> {}, Stop.NEVER)
-                .toolchain();
+        new Setup(KernelCache.at(Path.of(arguments[0])), empty, System.err::println, _ -> {}, Stop.NEVER).toolchain();
     }
 
     @Test

@@ -87,7 +87,7 @@ class UbuntuTest {
 
     private List<Apt.PackageVersion> findTool(String run) {
         Mirror mirror = new Mirror(null, Path.of(temp + "/host" + Mirror.KEYRING), /* expired= */ false);
-        return new Apt(temp.resolve(run).resolve("trixie"), Suite.TRIXIE, "arm64", mirror, activity -> {})
+        return new Apt(temp.resolve(run).resolve("trixie"), Suite.TRIXIE, "arm64", mirror, _ -> {})
                 .withDependencies(List.of("tool"));
     }
 

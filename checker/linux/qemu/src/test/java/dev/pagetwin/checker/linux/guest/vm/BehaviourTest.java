@@ -59,7 +59,7 @@ class BehaviourTest {
                 Protocol.Message.PAGE_STATES,
                 1,
                 words(LongStream.range(0, Protocol.SAMPLES)
-                        .flatMap(unused -> LongStream.of(page))
+                        .flatMap(_ -> LongStream.of(page))
                         .toArray()));
         return Behaviour.of(program, trace, 1, Map.of("pswpout in vmstat", swappedBefore));
     }

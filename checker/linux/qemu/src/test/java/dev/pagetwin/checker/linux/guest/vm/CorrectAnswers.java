@@ -66,7 +66,7 @@ final class CorrectAnswers {
         return memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
                         || call.type().isByKvmGuest()
                 ? content
-                : content.with(Field.TAG, 0, Content.GRANULES, unused -> 0);
+                : content.with(Field.TAG, 0, Content.GRANULES, _ -> 0);
     }
 
     private static Observation repaired(Observation seen, Violation.Mismatch wrong) {
@@ -81,7 +81,7 @@ final class CorrectAnswers {
                 wrong.page(),
                 wrong.kind() == Violation.Kind.WRONG_FAULT
                         ? new Access(Fault.values()[right], old.content())
-                        : new Access(old.fault(), old.content().with(field, wrong.granule(), 1, unused -> right)));
+                        : new Access(old.fault(), old.content().with(field, wrong.granule(), 1, _ -> right)));
         return new Observation(seen.result(), pages);
     }
 }

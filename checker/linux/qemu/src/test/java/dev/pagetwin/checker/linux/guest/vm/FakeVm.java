@@ -200,8 +200,7 @@ public final class FakeVm implements Vm {
                 .filter(bug -> bug.effect() == Effect.REACH)
                 .forEach(bug -> answer.send(Protocol.Message.COVERAGE, index, 1L << Integer.SIZE | bug.amount()));
         for (FakeBug bug : kernel.bugs()) {
-            if (bug.effect() == Effect.BRANCH
-                    && bug.trigger().get(bug.trigger().size() - 1).type() == type) {
+            if (bug.effect() == Effect.BRANCH && bug.trigger().getLast().type() == type) {
                 long outcome = striking.contains(bug) ? Protocol.BRANCH_TAKEN : Protocol.BRANCH_NOT_TAKEN;
                 answer.send(Protocol.Message.COVERAGE, index, outcome << Integer.SIZE | firstInstruction(type));
             }
@@ -233,7 +232,7 @@ public final class FakeVm implements Vm {
             if ((bug.after().isEmpty() || state.armed.contains(bug))
                     && kernel.completions(bug.unless(), calls).isEmpty()) {
                 kernel.completions(bug.trigger(), calls)
-                        .forEach(index -> striking.computeIfAbsent(index, unused -> new ArrayList<>())
+                        .forEach(index -> striking.computeIfAbsent(index, _ -> new ArrayList<>())
                                 .add(bug));
             }
         }
@@ -281,7 +280,7 @@ public final class FakeVm implements Vm {
                 seen.result(),
                 seen.pages().stream()
                         .map(page -> new Observation.Access(
-                                page.fault(), page.content().with(field, 0, Content.GRANULES, unused -> value)))
+                                page.fault(), page.content().with(field, 0, Content.GRANULES, _ -> value)))
                         .toList());
     }
 

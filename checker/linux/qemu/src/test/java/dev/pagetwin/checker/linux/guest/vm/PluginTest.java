@@ -50,7 +50,7 @@ class PluginTest {
     @Test
     @Tag("slow")
     void filesHaveNoDependencyCycle() throws IOException {
-        assertThat(MODULE.resolve("src/main/c/plugin").toFile().list((parent, name) -> name.endsWith(".c")))
+        assertThat(MODULE.resolve("src/main/c/plugin").toFile().list((_, name) -> name.endsWith(".c")))
                 .hasSameSizeAs(LAYERS);
         for (String layer : LAYERS) {
             run(LINK_SCRIPT, layer);

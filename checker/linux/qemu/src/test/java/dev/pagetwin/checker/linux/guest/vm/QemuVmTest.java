@@ -36,8 +36,8 @@ class QemuVmTest {
         return new Setup(
                         KernelCache.at(cache),
                         new Mirror(null, Mirror.KEYRING, /* expired= */ false),
-                        line -> {},
-                        activity -> {},
+                        _ -> {},
+                        _ -> {},
                         Stop.NEVER)
                 .withoutSandbox()
                 .prepare(List.of("6.12"), null)

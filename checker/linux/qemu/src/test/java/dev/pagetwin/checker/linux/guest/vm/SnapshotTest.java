@@ -55,7 +55,7 @@ public class SnapshotTest {
 
     public static Setup setup() {
         Mirror mirror = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
-        return new Setup(KernelCache.standard(), mirror, line -> {}, activity -> {}, Stop.NEVER);
+        return new Setup(KernelCache.standard(), mirror, _ -> {}, _ -> {}, Stop.NEVER);
     }
 
     private static List<Object> contents(Trace trace) {

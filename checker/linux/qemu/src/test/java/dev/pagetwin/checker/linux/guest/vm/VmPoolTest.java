@@ -19,7 +19,7 @@ class VmPoolTest {
     private final List<Vm> booted = new ArrayList<>();
     private final VmPool pool = new VmPool(setup -> {
         booted.add(FakeKernel.CORRECT.boot(setup));
-        return booted.get(booted.size() - 1);
+        return booted.getLast();
     });
 
     @Test
@@ -42,7 +42,7 @@ class VmPoolTest {
 
     @Test
     void theFailureOfABootReachesItsUser() {
-        try (VmPool broken = new VmPool(setup -> {
+        try (VmPool broken = new VmPool(_ -> {
             throw new GuestException("no QEMU");
         })) {
             broken.bootAhead(Runnable::run);

@@ -51,7 +51,7 @@ class ConformanceTest {
     private static Conformance afterStore(LinuxRelease release, String calls, PageSummary... shown) {
         List<PageSummary> states = new ArrayList<>(List.of(PageSummary.EMPTY, WRITABLE));
         states.addAll(List.of(shown));
-        PageSource linux = (workload, callsSoFar) ->
+        PageSource linux = (_, callsSoFar) ->
                 List.of(states.get(callsSoFar.size() - 1), PageSummary.EMPTY, PageSummary.EMPTY, PageSummary.EMPTY);
         Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
         conformance.search(new KernelWorkload(
@@ -122,7 +122,7 @@ class ConformanceTest {
                 .get(0);
         KernelWorkload start = new KernelWorkload(
                 "test", workload.start(), List.of(), 0, /* allowsEveryPolicy= */ false, /* recordsArrows= */ false);
-        PageSource neverFolds = (unused, calls) -> {
+        PageSource neverFolds = (_, calls) -> {
             PageSummary page = calls.size() == 1 ? PageSummary.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, PageSummary.EMPTY, PageSummary.EMPTY);
         };
@@ -133,7 +133,7 @@ class ConformanceTest {
 
     @Test
     void aFailureOfLinuxIsReportedByItsTitleAlone() {
-        PageSource failing = (workload, calls) -> {
+        PageSource failing = (_, _) -> {
             throw new PageSource.KernelFailure("lost tags");
         };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);

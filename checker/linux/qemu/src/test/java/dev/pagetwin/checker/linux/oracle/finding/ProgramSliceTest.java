@@ -16,8 +16,6 @@ class ProgramSliceTest {
             """)
     void keepsWhatCanAffectThePagesOfTheLastStep(String calls, String kept) {
         Program program = Program.parse(START + calls);
-        assertThat(ProgramSlice.of(
-                        program, program.calls().get(program.calls().size() - 1).range()))
-                .isEqualTo(Program.parse(START + kept));
+        assertThat(ProgramSlice.of(program, program.calls().getLast().range())).isEqualTo(Program.parse(START + kept));
     }
 }

@@ -26,15 +26,7 @@ class AttributionAnswerTest {
 
     private RunContext context() {
         return new RunContext(
-                Budget.DEFAULT,
-                1,
-                null,
-                out,
-                false,
-                Progress.NONE,
-                Stop.NEVER,
-                new Baseline(Set.of(), false),
-                line -> {});
+                Budget.DEFAULT, 1, null, out, false, Progress.NONE, Stop.NEVER, new Baseline(Set.of(), false), _ -> {});
     }
 
     @Test

@@ -43,10 +43,10 @@ class ModelStageTest {
                 null,
                 Path.of(""),
                 /* html= */ false,
-                (activity, done, total) -> {},
+                (_, _, _) -> {},
                 Stop.NEVER,
                 Baseline.NONE,
-                error -> {});
+                _ -> {});
         Series series = new Series("test", Overlay.NONE, List.of(), List.of());
         KernelSummary summary = new KernelSummary();
         List<TestResult> tests = new ArrayList<>(List.of(PASSED));

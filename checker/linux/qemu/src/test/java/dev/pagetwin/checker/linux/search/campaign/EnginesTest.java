@@ -147,7 +147,7 @@ class EnginesTest {
     @BeforeEach
     void prepare() throws IOException {
         FakeCache.fill(temp);
-        vm = new Setup(KernelCache.at(temp), MIRROR, line -> {}, line -> {}, Stop.NEVER)
+        vm = new Setup(KernelCache.at(temp), MIRROR, _ -> {}, _ -> {}, Stop.NEVER)
                 .withoutSandbox()
                 .prepare(List.of("6.12"), null)
                 .vm();
@@ -160,7 +160,7 @@ class EnginesTest {
     private static FakeSearch search(Engine engine, long steps) {
         return new FakeSearch(KERNELS)
                 .on(engine)
-                .until(unused -> false)
+                .until(_ -> false)
                 .replaying(FakeSearch.input("one", "setup; mmap; store data=1; madvise.cold; read"))
                 .make(TransitionChecks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
                 .check(steps, Strategy.values());
@@ -187,7 +187,7 @@ class EnginesTest {
     private static List<String> run(Engine engine) {
         try (engine) {
             JOBS.forEach(engine::submit);
-            return JOBS.stream().map(unused -> Codec.encode(engine.take())).toList();
+            return JOBS.stream().map(_ -> Codec.encode(engine.take())).toList();
         }
     }
 

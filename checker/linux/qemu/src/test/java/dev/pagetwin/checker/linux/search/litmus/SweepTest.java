@@ -443,7 +443,7 @@ class SweepTest {
     /** A correct VM in whose counter files one event has happened. */
     private static Vm counting(String event, Call setup) {
         Vm vm = FakeKernel.CORRECT.boot(setup);
-        InvocationHandler handler = (proxy, method, arguments) -> {
+        InvocationHandler handler = (_, method, arguments) -> {
             if (!method.getName().equals("read")) {
                 return method.invoke(vm, arguments);
             }

@@ -30,7 +30,7 @@ public class StartStatesTest {
     }
 
     private static Stream<List<Value>> extended(List<Value> values) {
-        int last = values.get(values.size() - 1).dimensionIndex();
+        int last = values.getLast().dimensionIndex();
         return Dimension.VALUES.stream()
                 .filter(value -> value.dimensionIndex() > last)
                 .map(value -> Stream.concat(values.stream(), Stream.of(value)).toList());

@@ -16,9 +16,7 @@ class PromiseProgramsTest {
     private static final String KEPT_MASK = "sets-bits 524272 on mte.state across=exec include=65534";
 
     private static FakeSearch check(String patched, String base) {
-        return FakeSearch.of(patched, base)
-                .until(search -> false)
-                .run(Strategy.REPLAY, new PromisePrograms(Promise.ALL));
+        return FakeSearch.of(patched, base).until(_ -> false).run(Strategy.REPLAY, new PromisePrograms(Promise.ALL));
     }
 
     private static List<String> blamed(FakeSearch search) {

@@ -52,7 +52,7 @@ class DeletedLinesTest {
                 .isEqualTo(added);
 
         RunContext interrupted =
-                new RunContext(null, 0, 1, tree, false, Progress.NONE, () -> true, Baseline.NONE, error -> {});
+                new RunContext(null, 0, 1, tree, false, Progress.NONE, () -> true, Baseline.NONE, _ -> {});
         deleted.runOnBase(/* base= */ null, List.of(), new BitSet(), interrupted);
         assertThat(deleted.mergeInto(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
     }

@@ -95,8 +95,8 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
                 block |= line.contains("// {+");
                 if (!block && !line.contains("// +")) {
                     before.add(line);
-                } else if (!hunks.isEmpty() && hunks.get(hunks.size() - 1).newLast() == number - 1) {
-                    Series.Hunk last = hunks.remove(hunks.size() - 1);
+                } else if (!hunks.isEmpty() && hunks.getLast().newLast() == number - 1) {
+                    Series.Hunk last = hunks.removeLast();
                     hunks.add(new Series.Hunk(before.size(), 0, last.newStart(), last.newCount() + 1));
                 } else {
                     hunks.add(new Series.Hunk(before.size(), 0, number, 1));

@@ -130,7 +130,7 @@ class KernelBuilderTest {
                 DebugOptions.NONE,
                 directory,
                 new Toolchain(prefix, sandbox),
-                (activity, done, total) -> shown.add(activity),
+                (activity, _, _) -> shown.add(activity),
                 stop);
     }
 
@@ -372,8 +372,8 @@ class KernelBuilderTest {
         assertEquals("7", sum(build(patch("mm/a.c", adds("3")))));
         assertEquals("6", sum(other.join()));
         BuildCache cache = new BuildCache(directory);
-        assertTrue(cache.tryRunLocked(
-                cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
+        assertTrue(
+                cache.tryRunLocked(cache.list().get(0).directory(), _ -> assertThrows(BadInput.class, cache::clean)));
         assertEquals(4, cache.list().size(), "the workspace, the base and both series");
         assertTrue(cache.clean() > 0);
         assertEquals(List.of(), cache.list());

@@ -118,7 +118,7 @@ class RebuildTest {
 
     private <T> T with(Function<KernelBuilder, T> work) {
         Toolchain tools = new Toolchain("", Sandbox.NONE);
-        Progress shown = (activity, done, total) -> progress.add(activity);
+        Progress shown = (activity, _, _) -> progress.add(activity);
         try (KernelBuilder builder = new KernelBuilder(
                 directory.resolve("linux"), config, DebugOptions.NONE, directory, tools, shown, Stop.NEVER)) {
             return work.apply(builder);
@@ -334,7 +334,7 @@ class RebuildTest {
         progress.clear();
         build(series());
         assertThat(progress).noneMatch(line -> line.endsWith(" of 3"));
-        BuildProgress estimate = new BuildProgress((activity, done, total) -> progress.add(activity), Stop.NEVER);
+        BuildProgress estimate = new BuildProgress((activity, _, _) -> progress.add(activity), Stop.NEVER);
         estimate.reportEstimate(Map.of("small", 10_000_000L, "large", 90_000_000L), List.of("small"), 60);
         assertThat(progress).endsWith("compiling file 1 of 2, about 9 min left");
     }

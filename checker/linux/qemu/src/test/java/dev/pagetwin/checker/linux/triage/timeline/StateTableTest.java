@@ -159,7 +159,7 @@ class StateTableTest {
 
     @Test
     void aFailureOfQemuIsOnlyANote() {
-        Runner broken = new Runner(setup -> {
+        Runner broken = new Runner(_ -> {
             throw new GuestException("QEMU was killed");
         });
         StateTable table =
@@ -189,7 +189,7 @@ class StateTableTest {
     @Test
     void contentsThatDifferLateHaveDifferentWords() {
         Content varied = Content.ZERO.with(Content.Field.TAG, 0, 16, granule -> granule / 2);
-        Content damaged = varied.with(Content.Field.TAG, 255, 1, granule -> 1);
+        Content damaged = varied.with(Content.Field.TAG, 255, 1, _ -> 1);
 
         assertThat(ContentText.of(varied, Content.Field.TAG))
                 .startsWith("0*2,1*2,2*2,#")
@@ -250,7 +250,7 @@ class StateTableTest {
         List<String> requests = new ArrayList<>();
         Runner runner = new Runner(setup -> {
             Vm vm = FakeKernel.parse(BASE).boot(setup);
-            InvocationHandler logging = (proxy, method, args) -> {
+            InvocationHandler logging = (_, method, args) -> {
                 requests.add(method.getName().equals("runTo") ? "runTo " + args[1] : method.getName());
                 return method.invoke(vm, args);
             };

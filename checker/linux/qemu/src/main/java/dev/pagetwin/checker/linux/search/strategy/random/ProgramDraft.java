@@ -83,7 +83,7 @@ final class ProgramDraft {
             // Read the memory's tag with LDG first, unless the last call has just done so. If the kernel has lost the
             // tag, the report then names the wrong tag, which is clearer than a failed tag check.
             Call ldg = call.withType(CallType.LDG);
-            if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
+            if (calls.isEmpty() || !calls.getLast().equals(ldg)) {
                 calls.add(ldg);
             }
         }

@@ -74,7 +74,7 @@ public record Addr2Line(Build build, Toolchain tools) {
             if (!group(row, "line").equals("?")) {
                 String pathInTree = build.relative(group(row, "file"));
                 SourceLine line = new SourceLine(pathInTree, Integer.parseUnsignedInt(group(row, "line")));
-                chains.computeIfAbsent(address, absent -> new ArrayList<>())
+                chains.computeIfAbsent(address, _ -> new ArrayList<>())
                         .add(new InlinePosition(group(row, "function"), line));
             }
         }
@@ -102,7 +102,7 @@ public record Addr2Line(Build build, Toolchain tools) {
             for (InlinePosition call : calls) {
                 // The call's code starts here if the previous statement was not part of the same call.
                 if (!previousCalls.contains(call)) {
-                    starts.computeIfAbsent(call.line, line -> new ArrayList<>()).add(address);
+                    starts.computeIfAbsent(call.line, _ -> new ArrayList<>()).add(address);
                 }
             }
             previousCalls = calls;

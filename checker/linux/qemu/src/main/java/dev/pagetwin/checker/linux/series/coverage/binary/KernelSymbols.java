@@ -78,7 +78,7 @@ public final class KernelSymbols {
             Long next = starts.higher(symbol.address());
             long size = next == null ? 0 : next - symbol.address();
             symbolsByName
-                    .computeIfAbsent(symbol.name(), name -> new ArrayList<>())
+                    .computeIfAbsent(symbol.name(), _ -> new ArrayList<>())
                     .add(new FunctionRange(symbol.address(), size));
         }
         return symbolsByName;

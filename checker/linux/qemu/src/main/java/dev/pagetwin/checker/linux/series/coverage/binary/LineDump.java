@@ -195,7 +195,7 @@ final class LineDump {
     }
 
     private List<Long> rowsOf(String path) {
-        return rowsByPath.computeIfAbsent(path, unused -> new ArrayList<>());
+        return rowsByPath.computeIfAbsent(path, _ -> new ArrayList<>());
     }
 
     /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */

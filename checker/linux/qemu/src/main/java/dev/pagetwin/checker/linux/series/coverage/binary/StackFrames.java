@@ -117,7 +117,7 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
 
     /** Returns the line in the real function, outside all inlined functions. */
     private static SourceLine outermostLine(List<InlinePosition> chain) {
-        return chain.get(chain.size() - 1).line();
+        return chain.getLast().line();
     }
 
     /** Returns a named group that is known to have matched. */

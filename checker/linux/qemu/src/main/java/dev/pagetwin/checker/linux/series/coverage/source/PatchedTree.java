@@ -95,7 +95,7 @@ public final class PatchedTree {
 
     /** Returns a file with the series applied, parsed. */
     public SourceFile patchedFile(String path) {
-        return patchedFiles.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
+        return patchedFiles.computeIfAbsent(path, _ -> SourceFile.of(path, text(path)));
     }
 
     /** Returns the C function that contains a line of a patched file, if there is one. */
@@ -114,8 +114,7 @@ public final class PatchedTree {
 
     /** Returns a file that the series changes, as it was before the series, parsed. */
     public SourceFile unpatchedFile(String path) {
-        return unpatchedFiles.computeIfAbsent(
-                path, unused -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
+        return unpatchedFiles.computeIfAbsent(path, _ -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
     }
 
     /** Returns the text of a patched file, or the empty string if there is no such file. */
@@ -125,6 +124,6 @@ public final class PatchedTree {
 
     /** Returns the text of a patched file. */
     public String text(String path) {
-        return patchedTexts.computeIfAbsent(path, unused -> Directories.readLatin1(root.resolve(path)));
+        return patchedTexts.computeIfAbsent(path, _ -> Directories.readLatin1(root.resolve(path)));
     }
 }

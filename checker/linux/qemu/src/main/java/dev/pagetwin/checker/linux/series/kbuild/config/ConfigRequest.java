@@ -68,7 +68,7 @@ public record ConfigRequest(
             }
             if (!full) {
                 // Modules are not built.
-                user.replaceAll((option, value) -> value.equals("m") ? "y" : value);
+                user.replaceAll((_, value) -> value.equals("m") ? "y" : value);
             }
             return new ConfigRequest(file.toString(), user, full, debug);
         } catch (IOException e) {

@@ -44,7 +44,7 @@ public final class LocalHeaders {
 
     /** Returns the readable headers in the directory of a source file. */
     private static List<Path> headersBeside(Path source) {
-        String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
+        String[] names = Directories.parent(source).toFile().list((_, name) -> name.endsWith(".h"));
         // list() returns null if the directory cannot be read.
         return names == null
                 ? List.of()
@@ -64,7 +64,7 @@ public final class LocalHeaders {
                             .normalize())
                     .filter(Files::isRegularFile)
                     .toList();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The build of the program will report an unreadable file.
             return List.of();
         }

@@ -58,7 +58,7 @@ class ProgramGeneratorTest {
         missing.remove(CallType.HIBERNATE);
         missing.removeIf(type -> CallTable.row(type).has(CallRow.Flag.RARE));
         programs(KERNEL, 2, 5000)
-                .takeWhile(program -> !missing.isEmpty())
+                .takeWhile(_ -> !missing.isEmpty())
                 .forEach(program -> program.calls().forEach(call -> missing.remove(call.type())));
         assertThat(missing).isEmpty();
     }
