@@ -47,7 +47,7 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
 
     /** The timeout in seconds. Requires {@link #hasTimeout}. */
     long timeoutSeconds() {
-        TimeUnit unit = (TimeUnit) arguments.get(arguments.size() - 1);
+        TimeUnit unit = (TimeUnit) arguments.getLast();
         long timeout = (Long) arguments.get(arguments.size() - 2);
         return unit.toSeconds(timeout);
     }

@@ -26,6 +26,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.BaseStream;
+import java.util.stream.Gatherers;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.objectweb.asm.Handle;
 
@@ -74,14 +75,16 @@ final class NondeterminismGuards {
             refuseCalls(Runtime.class, "freeMemory|totalMemory", "allocTagBuffer to tell whether there is memory"),
             refuseCalls(Thread.class, "start|startVirtualThread|ofVirtual|ofPlatform|interrupt", NEEDS_ONE_THREAD),
             refuseCalls(LockSupport.class, "unpark", NEEDS_ONE_THREAD),
-            refuseCalls(Executor.class, "execute|submit|invoke.*|schedule.*", NEEDS_ONE_THREAD),
+            refuseCalls(Executor.class, "execute|\\w*[sS]ubmit\\w*|invoke.*|schedule.*", NEEDS_ONE_THREAD),
             refuseCalls(CompletionService.class, "submit", NEEDS_ONE_THREAD),
             refuseCalls(CompletionStage.class, "\\w+Async|\\w+Timeout", NEEDS_ONE_THREAD),
             refuseCalls(ForkJoinTask.class, "fork|invokeAll", NEEDS_ONE_THREAD),
             refuseCalls(Timer.class, "schedule.*", NEEDS_ONE_THREAD),
             refuseCalls(BaseStream.class, "parallel", NEEDS_ONE_THREAD),
             refuseCalls(Collection.class, "parallelStream", NEEDS_ONE_THREAD),
-            refuseCalls(ProcessBuilder.class, "start", NEEDS_NO_INPUT),
+            refuseCalls(Gatherers.class, "mapConcurrent", NEEDS_ONE_THREAD),
+            refuseCalls(IO.class, "readln", NEEDS_NO_INPUT),
+            refuseCalls(ProcessBuilder.class, "start.*", NEEDS_NO_INPUT),
             refuseCalls(Runtime.class, "exec", NEEDS_NO_INPUT),
             refuseCalls(PipedInputStream.class, "read.*", NEEDS_NO_INPUT),
             refuseCalls(ServerSocket.class, "accept", NEEDS_NO_INPUT),

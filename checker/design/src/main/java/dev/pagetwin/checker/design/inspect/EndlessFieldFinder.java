@@ -62,7 +62,7 @@ final class EndlessFieldFinder {
             workload.uncountedRound(/* firstVa= */ 0, /* firstSlot= */ 0, /* pages= */ 1);
             for (Field field : fields) {
                 long hash = ObjectHash.deep(ReflectedClasses.read(field, design), design);
-                hashesSeen.computeIfAbsent(field, key -> new HashSet<>()).add(hash);
+                hashesSeen.computeIfAbsent(field, _ -> new HashSet<>()).add(hash);
             }
         }
         return hashesSeen;

@@ -94,7 +94,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     boolean hasLostAnyBuffer(Set<byte[]> buffers) {
         Set<Object> reachable = ObjectGraph.identitySet();
         ReflectedClasses.fields(design.getClass())
-                .forEach(field -> ObjectGraph.walk(design, field, (place, object) -> reachable.add(object)));
+                .forEach(field -> ObjectGraph.walk(design, field, (_, object) -> reachable.add(object)));
         if (reachable.containsAll(buffers)) {
             return false;
         }

@@ -30,7 +30,7 @@ final class LockStateHash {
         objects.add(design);
         List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
         classes.forEach(type -> fields.addAll(ReflectedClasses.staticFields(type)));
-        fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objects.add(object)));
+        fields.forEach(field -> ObjectGraph.walk(design, field, (_, object) -> objects.add(object)));
         long hash = 0;
         for (Object object : objects) {
             hash = hash * PRIME + valueOf(object);

@@ -40,7 +40,7 @@ final class TrialsByUsage {
             // Some trials make the design's trylocks fail. The design may then free its objects late, which distorts
             // the counts. So keep such a trial only if it shows a leak.
             if (usage == PlaceUsage.LEAKED || !trial.hasFailingTrylock()) {
-                groups.computeIfAbsent(usage, key -> new ArrayList<>()).add(trial);
+                groups.computeIfAbsent(usage, _ -> new ArrayList<>()).add(trial);
             }
         }
         return new TrialsByUsage(place, groups);

@@ -74,7 +74,7 @@ final class WorkloadKernel {
                 geometry,
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
                 design,
-                HookWiring.paths(design, /* services= */ ignored -> {}));
+                HookWiring.paths(design, /* services= */ _ -> {}));
     }
 
     /** Restarts the random tags, so that the same seed gives the next pages the same tags again. */

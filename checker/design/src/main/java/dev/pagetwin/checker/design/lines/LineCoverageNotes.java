@@ -104,7 +104,7 @@ final class LineCoverageNotes {
         }
         Map<SourceMethod, List<FileLine>> byMethod = new LinkedHashMap<>();
         methodByLine.forEach((line, method) ->
-                byMethod.computeIfAbsent(method, key -> new ArrayList<>()).add(line));
+                byMethod.computeIfAbsent(method, _ -> new ArrayList<>()).add(line));
         byMethod.forEach((method, methodLines) -> addNoteOnMissedLines(notes, method, methodLines));
         if (!classesWithoutLineNumbers.isEmpty()) {
             notes.add("cannot tell which lines ran: no line numbers in "

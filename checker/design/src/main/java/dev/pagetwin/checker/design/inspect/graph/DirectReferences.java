@@ -31,53 +31,52 @@ public final class DirectReferences {
 
     /** Gives the visitor each object to which {@code object} refers directly, with the label of the reference. */
     public static void forEach(Object object, BiConsumer<Label, @Nullable Object> visitor) {
-        if (object instanceof Map<?, ?> map) {
-            map.forEach((key, value) -> {
-                visitor.accept(Label.KEY, key);
-                visitor.accept(Label.VALUE, value);
-            });
-        } else if (object instanceof Collection || object instanceof RichIterable) {
-            // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
-            ((Iterable<?>) object).forEach(element -> visitor.accept(Label.ELEMENT, element));
-        } else if (object instanceof PrimitiveIterable && EclipseTable.mapsObjectsToPrimitives(object.getClass())) {
-            // This is a map from objects to primitives, such as ObjectIntHashMap. Visit its entries and not its fields,
-            // since its internal arrays also hold markers for removed keys.
-            for (TableEntry entry : TableEntry.entriesOf(object)) {
-                visitor.accept(Label.KEY, entry.key());
-                visitor.accept(Label.VALUE, entry.value());
+        switch (object) {
+            case Map<?, ?> map ->
+                map.forEach((key, value) -> {
+                    visitor.accept(Label.KEY, key);
+                    visitor.accept(Label.VALUE, value);
+                });
+            case Collection<?> _, RichIterable<?> _ ->
+                ((Iterable<?>) object).forEach(element -> visitor.accept(Label.ELEMENT, element));
+            case PrimitiveIterable _
+            when EclipseTable.mapsObjectsToPrimitives(object.getClass()) -> {
+                // Its internal arrays also hold markers for removed keys.
+                for (TableEntry entry : TableEntry.entriesOf(object)) {
+                    visitor.accept(Label.KEY, entry.key());
+                    visitor.accept(Label.VALUE, entry.value());
+                }
             }
-        } else if (object instanceof Object[] array) {
-            for (Object element : array) {
-                visitor.accept(Label.ELEMENT, element);
+            case Object[] array -> {
+                for (Object element : array) {
+                    visitor.accept(Label.ELEMENT, element);
+                }
             }
-        } else if (object instanceof AtomicReferenceArray<?> array) {
-            for (int i = 0; i < array.length(); i++) {
-                visitor.accept(Label.ELEMENT, array.get(i));
+            case AtomicReferenceArray<?> array -> {
+                for (int i = 0; i < array.length(); i++) {
+                    visitor.accept(Label.ELEMENT, array.get(i));
+                }
             }
-        } else if (object instanceof AtomicReference<?> reference) {
-            visitor.accept(Label.VALUE, reference.get());
-        } else if (object instanceof ThreadLocal<?> local) {
-            visitor.accept(Label.VALUE, local.get());
-        } else if (object instanceof ByteBuffer buffer && buffer.hasArray()) {
-            visitor.accept(Label.ARRAY, buffer.array());
-        } else if (object instanceof Optional<?> optional) {
-            visitor.accept(Label.VALUE, optional.orElse(null));
-        } else {
-            ReflectedClasses.fields(object.getClass())
-                    .forEach(field ->
-                            visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
+            case AtomicReference<?> reference -> visitor.accept(Label.VALUE, reference.get());
+            case ThreadLocal<?> local -> visitor.accept(Label.VALUE, local.get());
+            case ByteBuffer buffer when buffer.hasArray() -> visitor.accept(Label.ARRAY, buffer.array());
+            case Optional<?> optional -> visitor.accept(Label.VALUE, optional.orElse(null));
+            default -> visitFields(object, ReflectedClasses.fields(object.getClass()), visitor);
         }
-        // A user's own map or collection may have fields besides its contents.
-        userFieldsOfContainer(object)
-                .forEach(field -> visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
-        // A comparator is an object too, and may have state.
-        if (object instanceof SortedMap<?, ?> map) {
-            visitor.accept(Label.COMPARATOR, map.comparator());
-        } else if (object instanceof SortedSet<?> set) {
-            visitor.accept(Label.COMPARATOR, set.comparator());
-        } else if (object instanceof PriorityQueue<?> queue) {
-            visitor.accept(Label.COMPARATOR, queue.comparator());
+
+        visitFields(object, userFieldsOfContainer(object), visitor);
+
+        // A comparator may have state.
+        switch (object) {
+            case SortedMap<?, ?> map -> visitor.accept(Label.COMPARATOR, map.comparator());
+            case SortedSet<?> set -> visitor.accept(Label.COMPARATOR, set.comparator());
+            case PriorityQueue<?> queue -> visitor.accept(Label.COMPARATOR, queue.comparator());
+            default -> {}
         }
+    }
+
+    private static void visitFields(Object object, List<Field> fields, BiConsumer<Label, @Nullable Object> visitor) {
+        fields.forEach(field -> visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
     }
 
     /**

@@ -55,7 +55,7 @@ public final class ObjectHash {
                 || object instanceof AtomicIntegerArray
                 || object instanceof AtomicLongArray) {
             // These classes have no hashCode that depends on their state, so hash their serialised bytes.
-            return Arrays.hashCode(JdkInternals.serialize(object, /* visitor= */ ignored -> {}));
+            return Arrays.hashCode(JdkInternals.serialize(object, /* visitor= */ _ -> {}));
         }
         boolean toStringShowsValue = object instanceof Number
                 || object instanceof ByteArrayOutputStream
