@@ -383,6 +383,18 @@ public final class SizeDesigns {
         }
     }
 
+    /** Takes a TLB never to hold a PTE that is old. */
+    public static class FlushesOnlyYoung extends Folding {
+        @Override
+        void unfold(int mm, int first) {
+            long head = PteCodec.withoutCont(clearBlock(mm, first));
+            if (PteCodec.isYoung(head)) {
+                flushBlock(mm, first);
+            }
+            IntStream.range(0, env.contPtes()).forEach(i -> env.write(mm, first + i, PteCodec.advance(head, i)));
+        }
+    }
+
     public static class FlushesFirstTable extends Folding {
         @Override
         int ptesToFlush(int first) {

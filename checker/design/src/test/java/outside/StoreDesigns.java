@@ -1,5 +1,7 @@
 package outside;
 
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.Scratch;
 import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.Mte;
@@ -8,13 +10,17 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Stores of saved tags with different structures, and relatives of them that leak. */
 public final class StoreDesigns {
@@ -207,7 +213,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Counts a slot twice when its tags are saved again, which no workload of the inspection does. */
+    /** Counts a slot twice when its tags are saved again. */
     public static class GroupsCountTwice extends Groups {
         @Override
         public boolean prepareToSwap(int pfn, int slot) {
@@ -361,7 +367,11 @@ public final class StoreDesigns {
     public static class FlatTable extends Store {
         private final BitSet valid = new BitSet();
         private byte[][] table;
+
+        @Scratch
         private byte[] scratch;
+
+        @Scratch
         long saves;
 
         @Override
@@ -429,7 +439,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Leaks at zap. Where pages are moved to one address first, only one entry stays, like a pool of one. */
+    /** Leaks at zap. */
     public static class ByProcessWithoutZap extends ByProcess {
         @Override
         public void zapPte(int mm, int va, long pte) {}
@@ -443,29 +453,6 @@ public final class StoreDesigns {
         boolean keep(int slot, byte[] tags) {
             history.add(tags);
             return super.keep(slot, tags);
-        }
-    }
-
-    /** Leaks only on a swap device of the size that the inspection uses. */
-    public static class LeaksInInspection extends Appends {
-        @Override
-        boolean keep(int slot, byte[] tags) {
-            if (env().geometry().slots() == 512 && env().geometry().frames() == 2) {
-                return super.keep(slot, tags);
-            }
-            boolean allocated = env().allocTagBuffer();
-            if (allocated) {
-                saved.put(slot, tags);
-            }
-            return allocated;
-        }
-    }
-
-    /** Saves nothing on a large swap device, and so shows no field to the inspection. */
-    public static class RefusesLargeDevices extends TagDesigns.Plain {
-        @Override
-        boolean keep(int slot, byte[] tags) {
-            return env().geometry().slots() < 100 && super.keep(slot, tags);
         }
     }
 
@@ -586,7 +573,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Forgets a buffer in a list if its second allocation fails, which no workload makes it do. */
+    /** Forgets a buffer in a list if its second allocation fails. */
     public static class LeaksOnErrorPath extends Mapped {
         final List<byte[]> inFlight = new ArrayList<>();
 
@@ -601,7 +588,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Keeps the tags of the last refused save, in fields that are named like the contents of a container. */
+    /** Keeps the tags of the last refused save. */
     public static class RemembersRefusal extends Mapped {
         record Refusal(int key, byte[] values) {}
 
@@ -633,6 +620,278 @@ public final class StoreDesigns {
         @Override
         public void leakedTags(Consumer<String> report) {
             super.leakedTags(report);
+        }
+    }
+
+    /** Never frees the tags of a slot, until they are replaced. */
+    public static class KeepsAfterZap extends Mapped {
+        @Override
+        public boolean prepareToSwap(int pfn, int slot) {
+            saved.remove(slot);
+            return super.prepareToSwap(pfn, slot);
+        }
+
+        @Override
+        void release(int slot) {}
+    }
+
+    /** Looks like {@link KeepsAfterZap}, but sweeps its map now and then. */
+    public static class Sweeps extends KeepsAfterZap {
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (slot % 16 == 15) {
+                saved.keySet().removeIf(env()::slotFree);
+            }
+            return super.add(slot, tags);
+        }
+    }
+
+    /** Charges each save against a limit that no run reaches, and forgets to uncharge one that it replaces. */
+    public static class ChargesTwice extends Mapped {
+        int charged;
+
+        @Override
+        public boolean prepareToSwap(int pfn, int slot) {
+            if (env().tagged(pfn) && find(slot) != null) {
+                charged++;
+            }
+            return charged < 100_000 && super.prepareToSwap(pfn, slot);
+        }
+    }
+
+    /** Has a table for each 512 slots, and never frees one. */
+    public static class KeepsTables extends Store {
+        final Map<Integer, byte[][]> tables = new TreeMap<>();
+
+        @Override
+        byte[] find(int slot) {
+            byte[][] table = tables.get(slot >> 9);
+            return table == null ? null : table[slot & 511];
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            tables.computeIfAbsent(slot >> 9, _ -> new byte[512][])[slot & 511] = tags;
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            tables.get(slot >> 9)[slot & 511] = null;
+        }
+    }
+
+    /** Fills its free list at boot, and gets the cells back in another order. */
+    public static class ShuffledFreeList extends Mapped {
+        final Deque<Integer> free =
+                new ArrayDeque<>(IntStream.range(0, 8).boxed().toList());
+        final Map<Integer, Integer> cells = new HashMap<>();
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (!free.isEmpty()) {
+                cells.put(slot, free.removeFirst());
+            }
+            return super.add(slot, tags);
+        }
+
+        @Override
+        void release(int slot) {
+            if (cells.containsKey(slot)) {
+                free.addLast(cells.remove(slot));
+            }
+            super.release(slot);
+        }
+    }
+
+    /** Leaks into an object of the JDK that is no collection. */
+    public static class JoinsText extends Mapped {
+        final StringJoiner log = new StringJoiner(",");
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            log.add(HexFormat.of().formatHex(tags));
+            return super.add(slot, tags);
+        }
+    }
+
+    /** Restores only what an invariant has moved out of its batch. */
+    public static class FlushesInInvariant extends Mapped {
+        final Map<Integer, byte[]> batch = new HashMap<>();
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            batch.put(slot, tags);
+            return true;
+        }
+
+        @Always
+        boolean batchIsSmall() {
+            saved.putAll(batch);
+            batch.clear();
+            return true;
+        }
+    }
+
+    /** Counts the checker's questions, in a field that is not declared. */
+    public static class CountsQuestions extends Mapped {
+        int questions;
+
+        @Override
+        public boolean expectedTags(int mm, int va, int slot, byte[] out) {
+            questions++;
+            return super.expectedTags(mm, va, slot, out);
+        }
+    }
+
+    /** Empties its map when it is asked for leaks. */
+    public static class TidiesWhenAsked extends KeepsAfterZap {
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            saved.keySet().removeIf(env()::slotFree);
+        }
+    }
+
+    /** Caches the tags of the last restore, which its save leaves out. */
+    public static class CachesRestore extends Mapped {
+        int lastSlot = -1;
+        byte[] lastTags;
+
+        @Override
+        public void swapRestore(int slot, int pfn) {
+            if (slot != lastSlot) {
+                lastTags = find(slot);
+                lastSlot = lastTags == null ? -1 : slot;
+            }
+            if (lastTags != null && env().tryTagLock(pfn)) {
+                env().writeTags(pfn, lastTags);
+                env().setTagged(pfn);
+            }
+        }
+
+        @Override
+        void release(int slot) {
+            super.release(slot);
+            forget();
+        }
+
+        void forget() {
+            lastSlot = -1;
+            lastTags = null;
+        }
+
+        @Override
+        public boolean canSave() {
+            return true;
+        }
+
+        @Override
+        public long[] save() {
+            // The presets of an exhaustive search have one byte of tags.
+            return new TreeMap<>(saved)
+                    .entrySet().stream()
+                            .mapToLong(entry -> entry.getKey() << 8 | entry.getValue()[0] & 0xff)
+                            .toArray();
+        }
+
+        @Override
+        public void load(long[] words) {
+            saved.clear();
+            LongStream.of(words).forEach(word -> saved.put((int) word >> 8, new byte[] {(byte) word}));
+            lastSlot = -1;
+            lastTags = null;
+        }
+    }
+
+    /** Never empties that cache. */
+    public static class CachesForEver extends CachesRestore {
+        @Override
+        void forget() {}
+    }
+
+    /** The same, with a map that pagetwin cannot copy. */
+    public static class CachesUncopyably extends CachesForEver {
+        @Override
+        Map<Integer, byte[]> table() {
+            return Collections.synchronizedMap(new HashMap<>());
+        }
+    }
+
+    /** Has an invariant that does not hold at boot. */
+    public static class NeverEmpty extends Mapped {
+        @Always
+        boolean hasTags() {
+            return !saved.isEmpty();
+        }
+    }
+
+    /** Has an invariant that throws. */
+    public static class InvariantThrows extends Mapped {
+        @Always
+        boolean firstSlotIsShort() {
+            return saved.isEmpty() || saved.get(-1).length < 2;
+        }
+    }
+
+    /** Has an invariant in an object that it holds. */
+    public static class InvariantInPart extends Mapped {
+        final NeverEmpty part = new NeverEmpty();
+    }
+
+    /** Counts its saves in a byte, which multiplies the states by 256. */
+    public static class CountsInByte extends Mapped {
+        byte saves;
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            saves++;
+            return super.add(slot, tags);
+        }
+    }
+
+    /** Tests the flag without a lock, after it has counted the call. */
+    public static class CountsInPlaceOfLock extends TagDesigns.NoTagLock {
+        @Scratch
+        long calls;
+
+        @Override
+        public void clearTags(int pfn) {
+            calls++;
+            super.clearTags(pfn);
+        }
+    }
+
+    /** Counts the users of each block of tag storage, and skips a large folio in a block that has other users. */
+    public static class SkipsLargeFree implements TagStorageHooks {
+        final Map<Integer, Integer> users = new TreeMap<>();
+        TagStorageEnv env;
+
+        @Override
+        public void attach(TagStorageEnv services) {
+            env = services;
+        }
+
+        @Override
+        public void reserve(int head, int pages) {
+            IntStream.range(head, head + pages).map(env::blockOf).forEach(block -> {
+                if (users.merge(block, 1, Integer::sum) == 1) {
+                    env.invalidateData(block);
+                    env.takeBlock(block);
+                }
+            });
+        }
+
+        @Override
+        public void free(int head, int pages) {
+            IntStream.range(head, head + pages).forEach(env::invalidateTags);
+            if (pages == 1 || users.get(env.blockOf(head)) <= pages) {
+                IntStream.range(head, head + pages).map(env::blockOf).forEach(block -> {
+                    if (users.merge(block, -1, Integer::sum) == 0) {
+                        users.remove(block);
+                        env.releaseBlock(block);
+                    }
+                });
+            }
         }
     }
 }

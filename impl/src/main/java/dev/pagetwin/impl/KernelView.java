@@ -39,6 +39,9 @@ public final class KernelView {
     /** The kernel's state, with one field for each subsystem. */
     private final Core k;
 
+    private QueryWatch tagWatch = QueryWatch.NONE;
+    private QueryWatch pteWatch = QueryWatch.NONE;
+
     KernelView(Core k) {
         this.k = k;
     }
@@ -92,12 +95,15 @@ public final class KernelView {
 
     /** The PTE, with the young and dirty bits of its whole contpte block; 0 for {@code pte_none}. */
     public long pte(int mm, @VpnNo int va) {
-        return k.mms.pte(mm, va);
+        pteWatch.before();
+        long pte = k.mms.pte(mm, va);
+        pteWatch.after("get");
+        return pte;
     }
 
     /** Whether the PTE is a swap entry. */
     public boolean pteSwap(int mm, @VpnNo int va) {
-        return PteCodec.isSwap(k.mms.pte(mm, va));
+        return PteCodec.isSwap(pte(mm, va));
     }
 
     /** Whether contpte is enabled, so that a PTE's dirty bit may apply to its whole block. */
@@ -111,11 +117,11 @@ public final class KernelView {
     }
 
     public boolean pteDirty(int mm, @VpnNo int va) {
-        return PteCodec.isDirty(k.mms.pte(mm, va));
+        return PteCodec.isDirty(pte(mm, va));
     }
 
     public @SlotNo int pteSlot(int mm, @VpnNo int va) {
-        return k.swap.slot(k.mms.pte(mm, va));
+        return k.swap.slot(pte(mm, va));
     }
 
     /** Whether a PMD mapping begins at the page ({@code pmd_leaf}). */
@@ -312,12 +318,18 @@ public final class KernelView {
      * @return false if no tags are saved
      */
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
-        return k.arch.expectedTags(mm, va, slot, tagsOut);
+        tagWatch.before();
+        boolean hasTags = k.arch.expectedTags(mm, va, slot, tagsOut);
+        tagWatch.after("expectedTags");
+        return hasTags;
     }
 
     /** Like {@link #expectedTags}, for a shmem swap entry. */
     public boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
-        return k.arch.expectedFileTags(offset, slot, tagsOut);
+        tagWatch.before();
+        boolean hasTags = k.arch.expectedFileTags(offset, slot, tagsOut);
+        tagWatch.after("expectedFileTags");
+        return hasTags;
     }
 
     /**
@@ -328,5 +340,29 @@ public final class KernelView {
         k.designState.leakedTags(report);
         k.storage.leakedTags(report);
         k.tagAccess.buffers().reportLeaks(report);
+    }
+
+    /** Whether no frame, swap slot or block of tag storage is in use. An offline frame is not. */
+    public boolean isEmpty() {
+        for (int frame = 0; frame < k.geometry.frames(); frame++) {
+            @PfnNo int pfn = Ids.pfn(frame);
+            if (!k.frames.isFree(pfn) && k.frames.lock(pfn) != FolioLock.OFFLINE) {
+                return false;
+            }
+        }
+        for (int slot = 0; slot < k.geometry.slots(); slot++) {
+            if (!k.swap.isFree(Ids.slot(slot))) {
+                return false;
+            }
+        }
+        return !k.storage.isAnyBlockTaken();
+    }
+
+    public void watchTagQueries(QueryWatch watch) {
+        tagWatch = watch;
+    }
+
+    public void watchPteQueries(QueryWatch watch) {
+        pteWatch = watch;
     }
 }

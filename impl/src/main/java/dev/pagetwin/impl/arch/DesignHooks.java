@@ -11,23 +11,23 @@ import org.apiguardian.api.API;
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface DesignHooks {
     /**
-     * Describes each leak, in a deterministic order. The checker itself finds saved tags that are left in maps,
-     * collections and arrays of objects. This method is for what it cannot see, such as a lost bit of an allocation
-     * bitmap. A design with a pool, a cache or a batch of frees is INCONCLUSIVE without it.
+     * Describes each leak, in a deterministic order, and changes nothing. Once no frame and no slot is in use, the
+     * checker expects each field to have its value at boot. A pool or cache does not, and needs this method. It then
+     * answers for all fields of its class and the superclasses.
      */
     default void leakedTags(Consumer<String> report) {}
 
     /**
-     * Whether the design has {@link #save} and {@link #load}. Without them the checker copies its fields, which is
-     * slower, and treats statistics and scratch buffers as state.
+     * Whether the design has {@link #save} and {@link #load}. The checker copies the fields itself, and calls these
+     * only if a field holds something that it cannot copy.
      */
     default boolean canSave() {
         return false;
     }
 
     /**
-     * Serialises all state of this class and its superclasses that can affect a later hook. The checker trusts it:
-     * states with equal arrays are explored once.
+     * Serialises all fields that are not {@link Scratch}. A search is INCONCLUSIVE if one of them has other contents
+     * after {@link #load}.
      *
      * @throws UnsupportedOperationException unless the design overrides it; see {@link #canSave}
      */

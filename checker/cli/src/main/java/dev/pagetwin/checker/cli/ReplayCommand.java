@@ -74,9 +74,6 @@ final class ReplayCommand extends Command {
         }
         // A single file is listed even if it passes. So are several, if they are all step files.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::isStepFile);
-        // Loading a user's design calls its methods thousands of times. Replay the counterexamples before that, so
-        // that a debugger's breakpoint in the design is first hit by the steps of interest.
-        designs.replayForDebugger(inputs);
         // reports.run calls the lambda, writes the reports, and returns the exit code. A replay does not search, so
         // the budget, seed and threads are placeholders.
         return reports.run(

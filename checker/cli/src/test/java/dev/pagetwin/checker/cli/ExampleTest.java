@@ -10,6 +10,7 @@ import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -68,6 +70,28 @@ class ExampleTest {
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
             assertThatItsCommandReplays(Jqwik.run(loader.loadClass("example.ByAddressTest"), test, temp)
                     .failure());
+        }
+    }
+
+    @Test
+    void aPropertyWithoutSwapPassesAndNamesTheUnmetCondition(@TempDir Path temp) throws Exception {
+        CompiledDesigns.compile(temp, Map.of("BySlot", CompiledDesigns.example("BySlot"), "NoSwapTest", """
+                import dev.pagetwin.checker.jqwik.LockstepChains;
+                import dev.pagetwin.checker.model.twin.Twin;
+                import net.jqwik.api.*;
+                import net.jqwik.api.state.ActionChain;
+                class NoSwapTest {
+                    @Property(tries = 20) void follows(@ForAll("chains") ActionChain<Twin> chain) { chain.run(); }
+                    @Provide Arbitrary<ActionChain<Twin>> chains() {
+                        return LockstepChains.of(example.BySlot.class).only("mmap", "fault", "stg");
+                    }
+                }
+                """));
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {temp.toUri().toURL()}, getClass().getClassLoader())) {
+            Jqwik.Result result = Jqwik.run(loader.loadClass("NoSwapTest"), "follows", temp);
+            assertThat(result.failure()).isNull();
+            assertThat(result.printed()).containsIgnoringWhitespaces("not tested", "@Sometimes SavesTags");
         }
     }
 

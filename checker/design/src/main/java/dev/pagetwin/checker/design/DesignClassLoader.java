@@ -87,6 +87,17 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         return lineCoverage;
     }
 
+    /** Loads what the design may need later, so that the constants of those classes are known before any run. */
+    void loadOwnClasses() {
+        for (String name : lineCoverage.classNames()) {
+            try {
+                loadClass(name, /* resolve= */ false);
+            } catch (ClassNotFoundException e) {
+                throw new NoClassDefFoundError(name);
+            }
+        }
+    }
+
     /** Closes the jar files that this loader and {@link #toolLoader} have opened. */
     void closeJars() {
         try (toolLoader) {

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.inspect.FieldValues;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.trace.HookRecorder;
@@ -45,6 +46,7 @@ public final class UserDesign implements Design {
     /** How many source lines {@link #exceptionForUnrepeatedFailure} names. */
     private static final int SUSPECT_LINES_SHOWN = 3;
 
+    private final DesignRequest request;
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
     private final DesignClassLoader loader;
@@ -66,6 +68,7 @@ public final class UserDesign implements Design {
             Class<? extends DesignHooks> type,
             DesignTraits traits,
             UserDesignBooter booter) {
+        this.request = request;
         this.classpath = List.copyOf(request.classpath());
         this.source = request.source();
         this.loader = loader;
@@ -87,7 +90,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, /* testLoader= */ null);
-        return UserDesignLoader.load(request, /* checksLeaks= */ true);
+        return UserDesignLoader.load(request);
     }
 
     /**
@@ -97,7 +100,7 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #load(String, List)} does
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
-        return UserDesignLoader.load(DesignRequest.forSource(source, parameters), /* checksLeaks= */ true);
+        return UserDesignLoader.load(DesignRequest.forSource(source, parameters));
     }
 
     /**
@@ -109,7 +112,7 @@ public final class UserDesign implements Design {
      * @throws BadInput if the test has set a static field that the design reads
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
-        return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters), /* checksLeaks= */ true);
+        return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters));
     }
 
     /**
@@ -119,30 +122,6 @@ public final class UserDesign implements Design {
      */
     public static UserDesign of(Class<?> type) throws DesignException {
         return of(type, List.of());
-    }
-
-    /**
-     * Loads a design for {@link DebuggerReplay}, which replays a counterexample under a debugger. Normally, loading
-     * runs the design many times to prepare the leak check. That would hit the user's breakpoints before the replay has
-     * begun, so this method leaves it out. Leaks in the design's fields then go unnoticed: do not use the result to
-     * decide PASS or FAIL.
-     *
-     * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
-     * @throws DesignException as {@link #load} does
-     */
-    public static UserDesign loadWithoutLeakCheck(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
-            throws DesignException {
-        DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, testLoader);
-        return UserDesignLoader.load(request, /* checksLeaks= */ false);
-    }
-
-    /**
-     * Like {@link #loadWithoutLeakCheck(String, List, ClassLoader)}, for a class that a JUnit test has already loaded.
-     *
-     * @throws DesignException as {@link #of(Class, List)} does
-     */
-    public static UserDesign loadWithoutLeakCheck(Class<?> type, List<?> parameters) throws DesignException {
-        return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters), /* checksLeaks= */ false);
     }
 
     /** The full name of the class with its parameters, as {@link #load} takes it. */
@@ -184,11 +163,6 @@ public final class UserDesign implements Design {
         return loader.lineCoverage();
     }
 
-    /**
-     * The names of the design's fields that may leak: they still held objects after a run had freed all pages. The set
-     * is mutable. If the runs are spread over a cluster, the coordinating process adds the names that its workers have
-     * found.
-     */
     Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
     }
@@ -208,7 +182,8 @@ public final class UserDesign implements Design {
     /** Says what the runs have left untested in the user's class. */
     @Override
     public DesignScope scope() {
-        return new UserScope(traits, inspector);
+        return new UserScope(
+                traits, inspector, () -> new UserDesign(request, loader, type, traits, booter.failingOnLeftovers()));
     }
 
     @Override
@@ -289,10 +264,9 @@ public final class UserDesign implements Design {
         String suspects = linesWithIdentityHashes.isEmpty()
                 ? ""
                 : " at " + Phrases.first(SUSPECT_LINES_SHOWN, List.copyOf(linesWithIdentityHashes));
-        // "save and load" are the optional methods with which a design copies its state.
         return new Unsupported(type.getName() + ": the design is not deterministic: a failure does not repeat "
                 + "with the same steps; look for identity hash codes" + suspects
-                + ", the order of a hash table, or state that save and load miss");
+                + ", the order of a hash table, or a @Scratch field on which a hook depends");
     }
 
     /**
@@ -302,11 +276,11 @@ public final class UserDesign implements Design {
      */
     @Override
     public void checkFinite() {
-        String field = inspector.findEndlessField();
+        String field = traits.hasArchHooks() ? FieldValues.findEndless(this) : null;
         if (field != null) {
             throw new Unsupported(type.getName() + "." + field
                     + ": has a new value after every swap-out, so the states never end; "
-                    + "explore with --depth, or leave the field out in save and load");
+                    + "explore with --depth, or mark the field @Scratch if no hook depends on it");
         }
     }
 

@@ -29,7 +29,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     only its own copy of the class, and not the reloaded copy that pagetwin runs
  */
 record UserDesignBooter(
-        String designName, DesignInstantiator instantiator, Inspector inspector, TestStaticsCheck testStatics) {
+        String designName,
+        DesignInstantiator instantiator,
+        Inspector inspector,
+        TestStaticsCheck testStatics,
+        boolean failsOnLeftovers) {
+
+    UserDesignBooter failingOnLeftovers() {
+        return new UserDesignBooter(designName, instantiator, inspector, testStatics, /* failsOnLeftovers= */ true);
+    }
     /**
      * Boots a kernel.
      *
@@ -72,7 +80,7 @@ record UserDesignBooter(
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());
-        inspector.attach(kernel, design, services);
+        inspector.attach(kernel, bounds, design, services, failsOnLeftovers);
         return kernel;
     }
 }

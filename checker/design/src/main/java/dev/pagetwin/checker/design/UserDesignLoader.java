@@ -8,28 +8,17 @@ import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Loads a {@link UserDesign}, the user's class under test, in three steps:
- *
- * <ol>
- *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and
- *       measure line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
- *   <li>{@link DesignConstructors} finds the constructor for the parameters in a name such as {@code Pool(8,true)}.
- *   <li>If the design saves tags, the {@link Inspector} tries it out on many swap-outs, to learn how many objects may
- *       remain in each field once swap is empty. Later runs use that to find leaks.
- * </ol>
- */
+/** Loads a {@link UserDesign} in a new {@link DesignClassLoader}, also if a JUnit test has already loaded its class. */
 final class UserDesignLoader {
     private UserDesignLoader() {}
 
-    /** @param checksLeaks whether the inspector tries the design out, to learn where to look for leaks */
-    static UserDesign load(DesignRequest request, boolean checksLeaks) throws DesignException {
+    static UserDesign load(DesignRequest request) throws DesignException {
         DesignClassLoader loader = request.newLoader();
         Class<?> type = DesignLoadSteps.loadClass(request, loader);
         try {
             DesignLoadSteps.requireAllHooks(type);
             DesignInstantiator instantiator = DesignConstructors.findMatching(type, request.name());
-            return inspect(request, loader, instantiator, checksLeaks);
+            return inspect(request, loader, instantiator);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -37,26 +26,20 @@ final class UserDesignLoader {
         }
     }
 
-    private static UserDesign inspect(
-            DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator, boolean checksLeaks)
+    private static UserDesign inspect(DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator)
             throws DesignException {
         // No kernel uses this instance. It only tells which hooks the design has, and how they are configured.
         DesignHooks sample = instantiator.newInstance();
+        loader.loadOwnClasses();
         Class<? extends DesignHooks> type = sample.getClass();
         DesignTraits traits = DesignTraits.read(sample, loader.lineCoverage());
         Inspector inspector = new Inspector(
-                instantiator::newInstanceUnchecked,
-                loader.loadedClasses,
-                checksLeaks,
-                traits.triesLocks(),
-                DesignLoadSteps.analyseLeakCheck(type, loader));
+                sample, loader.loadedClasses, loader.lineCoverage(), DesignLoadSteps.analyseLeakCheck(type, loader));
         TestStaticsCheck staticsCheck = watchStaticFields(type, loader, request.testLoader());
         staticsCheck.requireUnset();
-        // The inspector has run some lines of the design, but without comparing the results with the specification.
-        // Those lines must not count as covered.
-        loader.lineCoverage().reset();
         String name = type.getSimpleName() + instantiator.argumentText();
-        UserDesignBooter booter = new UserDesignBooter(name, instantiator, inspector, staticsCheck);
+        UserDesignBooter booter =
+                new UserDesignBooter(name, instantiator, inspector, staticsCheck, /* failsOnLeftovers= */ false);
         return new UserDesign(request, loader, type, traits, booter);
     }
 

@@ -2,8 +2,12 @@ package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.model.code.DesignScope;
+import dev.pagetwin.checker.model.guard.Watchdog;
+import dev.pagetwin.checker.model.twin.Design;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says what the runs have left untested in a user's design (the implementation under test). Most answers are about
@@ -12,8 +16,10 @@ import java.util.List;
 final class UserScope implements DesignScope {
     private final DesignTraits traits;
     private final Inspector inspector;
+    private final Supplier<Design> failingOnLeftovers;
 
-    UserScope(DesignTraits traits, Inspector inspector) {
+    UserScope(DesignTraits traits, Inspector inspector, Supplier<Design> failingOnLeftovers) {
+        this.failingOnLeftovers = failingOnLeftovers;
         this.traits = traits;
         this.inspector = inspector;
     }
@@ -33,7 +39,7 @@ final class UserScope implements DesignScope {
     /** The remarks that the report of a PASS prints under "not tested". They do not change the verdict. */
     @Override
     public List<String> minorUntestedParts() {
-        return inspector.minorUntestedParts();
+        return inspector.declaredFields();
     }
 
     /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */
@@ -50,12 +56,16 @@ final class UserScope implements DesignScope {
     /** Advice on how to get the {@link #untestedParts} tested. */
     @Override
     public List<String> adviceForUntestedParts() {
-        return inspector.adviceForUntestedParts();
+        if (inspector.fieldsWithLeftovers().isEmpty()) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>(Watchdog.watch(() -> LeftoverRun.describe(failingOnLeftovers.get())));
+        lines.addAll(inspector.linesToAdd());
+        return lines;
     }
 
-    /** The leaks that have already shown up while the design was loaded and tried out. */
     @Override
-    public List<String> knownBugs() {
-        return inspector.knownLeaks();
+    public @Nullable String fieldWithMostValues() {
+        return inspector.fieldWithMostValues();
     }
 }

@@ -12,9 +12,15 @@ import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.mte.MteCompressed;
+import dev.pagetwin.impl.arch.mte.MteInline;
+import dev.pagetwin.impl.arch.mte.MteSlab;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.arch.mte.MteWithData;
 import dev.pagetwin.spec.preset.Presets;
-import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,120 +28,105 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leak fails where it can be shown, and a design in which one could hide gets no PASS. */
+/** When no page is left, each field is as at boot. A leak that can be shown fails, and no other difference passes. */
 @Tag("slow")
 class LeakVerdictTest {
-    private static Design design(String name) throws Exception {
+    static Design design(String name) throws Exception {
         return UserDesign.of(Class.forName(name.contains("$") ? "outside." + name : "outside.StoreDesigns$" + name));
     }
 
-    private static RandomSearch.FailingRun search(Design design) {
+    static RandomSearch.FailingRun search(Design design) {
         RunSchedule schedule =
                 new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(10_000), Progress.NONE);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"Shared", "Extents", "Groups", "CheckedSlab", "FlatTable", "ByProcess", "FilledArray"})
-    void aCorrectStorePasses(String name) throws Exception {
-        Design design = design(name);
+    private static void assertPasses(Design design) {
         assertThat(search(design)).isNull();
-        assertThat(DesignCoverage.untestedByFullSearch(design)).isEmpty();
+        assertThat(design.scope().untestedParts()).isEmpty();
         assertThat(design.scope().adviceForUntestedParts()).isEmpty();
     }
 
-    static List<Class<? extends DesignHooks>> suiteDesigns() {
-        return SuiteDesigns.CLASSES;
+    @ParameterizedTest
+    @ValueSource(strings = {"Shared", "Extents", "Groups", "CheckedSlab", "FilledArray", "ShuffledFreeList"})
+    void aCorrectStorePasses(String name) throws Exception {
+        assertPasses(design(name));
+    }
+
+    static Stream<Class<? extends DesignHooks>> builtInDesigns() {
+        return Stream.concat(
+                SuiteDesigns.CLASSES.stream(),
+                Stream.of(MteSwapTags.class, MteSlab.class, MteCompressed.class, MteInline.class, MteWithData.class));
     }
 
     @ParameterizedTest
-    @MethodSource("suiteDesigns")
-    void theSuiteHasNoGap(Class<? extends DesignHooks> hooks) {
-        assertThat(DesignCoverage.untestedByFullSearch(SuiteDesigns.load(hooks, "")))
-                .isEmpty();
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "ByProcessWithoutZap",
-                "SharedForEver",
-                "GroupsCountTwice",
-                "LeakingSlab",
-                "Appends",
-                "FilledArrayKeeps",
-                "MapKeeps"
-            })
-    void aLeakThatCanBeShownFails(String name) throws Exception {
-        assertThat(search(design(name)).divergence().broken()).contains("NoLeakedTagStorage");
+    @MethodSource("builtInDesigns")
+    void theBuiltInDesignsFollowTheRule(Class<? extends DesignHooks> hooks) throws Exception {
+        assertPasses(UserDesign.of(hooks));
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            Slab                   | slab, taken
-            SilentSlab             | slab, taken
-            SlabWithStub           | slab, taken
-            AppendsText            | log
-            SlabWithSpares         | spares
-            FreeList               | free
-            Quota                  | used
-            SharedStaysShared      | blobs
-            GroupsStay             | groups
-            TagDesigns$OnDevice    | saved
-            TagDesigns$DefersFrees | log
+            KeepsAfterZap | saved[
+            LeakingSlab   | entries of slab
             """)
-    void aFieldThatCanHideALeakIsNamed(String name, String fields) throws Exception {
-        Design design = design(name);
-        assertThat(DesignCoverage.resultsForUntestedParts(design))
-                .singleElement()
-                .satisfies(gap -> {
-                    assertThat(gap.text()).startsWith("INCONCLUSIVE: leaks in " + fields + " cannot be judged");
-                    assertThat(gap.detail()).contains("public void leakedTags(", "entries of " + fields);
-                });
+    void aLeakThatCanBeShownFails(String name, String leak) throws Exception {
+        Divergence failure = search(design(name)).divergence();
+        assertThat(failure.broken()).contains("NoLeakedTagStorage");
+        assertThat(failure.tree()).contains(leak);
     }
 
-    @Test
-    void aFieldThatOnlyARarePathFillsIsNamedOnceARunHasFilledIt() throws Exception {
-        Design design = design("LeaksOnErrorPath");
-        assertThat(design.scope().untestedParts()).isEmpty();
-
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Slab                   | slab
+            SilentSlab             | slab
+            SlabWithStub           | slab
+            SlabWithSpares         | spares
+            FreeList               | free, isFilled
+            FlatTable              | table
+            ByProcess              | copies
+            GroupsStay             | groups
+            Sweeps                 | saved
+            RemembersRefusal       | lastRefusal
+            TagDesigns$OnDevice    | saved
+            TagDesigns$DefersFrees | log
+            ByProcessWithoutZap    | copies
+            SharedForEver          | blobs
+            SharedStaysShared      | blobs
+            GroupsCountTwice       | groups
+            Appends                | history
+            AppendsText            | log
+            JoinsText              | log
+            FilledArrayKeeps       | saved
+            MapKeeps               | saved
+            LeaksOnErrorPath       | inFlight
+            ChargesTwice           | charged
+            KeepsTables            | tables
+            """)
+    void anyOtherDifferenceIsInconclusive(String name, String fields) throws Exception {
+        Design design = design(name);
         assertThat(search(design)).isNull();
-
         assertThat(design.scope().untestedParts())
                 .singleElement()
                 .asString()
-                .startsWith("leaks in inFlight cannot be judged");
+                .startsWith("leaks in " + fields + " cannot be judged");
     }
 
     @Test
-    void aSingleObjectFromARarePathIsNoLeftoverWhateverItsFieldsAreCalled() throws Exception {
-        Design design = design("RemembersRefusal");
-
-        assertThat(search(design)).isNull();
-
-        assertThat(design.scope().untestedParts()).isEmpty();
+    void theReportHasAShortRunAndTheLinesToAdd() throws Exception {
+        Design design = design("ChargesTwice");
+        search(design);
+        String detail =
+                DesignCoverage.resultsForUntestedParts(design).getFirst().detail();
+        assertThat(detail).contains("reclaim.writeback", "charged: 0 -> 1", "Scratch", "public void leakedTags(");
+        assertThat(detail.lines()).hasSizeLessThan(35);
     }
 
     @Test
-    void aPassSaysThatItReliesOnTheDesignsOwnCheck() throws Exception {
+    void aPassListsTheFieldsOfBothKinds() throws Exception {
         assertThat(design("CheckedSlab").scope().minorUntestedParts())
-                .containsExactly("leaks in slab, taken that the design's leakedTags misses");
-    }
-
-    @Test
-    void aDesignThatRefusesTheWorkloadIsNotJudged() throws Exception {
-        assertThat(design("RefusesLargeDevices").scope().untestedParts())
-                .singleElement()
-                .asString()
-                .contains("refuses to save the first page");
-    }
-
-    @Test
-    void aLeakThatNoRunReproducesIsNoPass() throws Exception {
-        Design design = design("LeaksInInspection");
-        assertThat(search(design)).isNull();
-        assertThat(DesignCoverage.untestedByFullSearch(design))
-                .containsExactly("no run has reproduced a leak in history, which shows with 256 pages in swap");
+                .containsExactly("leaks in cells, slab, taken that the design's leakedTags misses");
+        assertThat(design("FlatTable").scope().minorUntestedParts()).containsExactly("@Scratch saves, scratch");
     }
 
     @Test

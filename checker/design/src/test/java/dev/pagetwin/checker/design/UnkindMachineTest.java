@@ -34,8 +34,7 @@ class UnkindMachineTest {
     private static Design design(String name) throws Exception {
         return UserDesign.load(
                 "outside.UnkindDesigns$" + name,
-                UserDesign.loadWithoutLeakCheck(UnkindDesigns.InPlace.class, List.of())
-                        .classpath());
+                UserDesign.of(UnkindDesigns.InPlace.class, List.of()).classpath());
     }
 
     private static Stream<PlannedRun> runs(Design design, List<SeededBugRun> bugRuns, long seed) {

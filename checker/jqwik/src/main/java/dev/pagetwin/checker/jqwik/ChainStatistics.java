@@ -267,6 +267,7 @@ final class ChainStatistics {
     /** What the property has left out, followed by the parts of its designs that could not be checked. */
     private List<String> notTested() {
         List<String> items = new ArrayList<>(notTestedItems);
+        items.addAll(requirements.describeWaivedConditions(stepsByDesign));
         requirements
                 .designs()
                 .forEach(copies -> items.addAll(copies.first().scope().minorUntestedParts()));

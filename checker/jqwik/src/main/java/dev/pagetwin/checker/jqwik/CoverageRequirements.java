@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -43,8 +42,7 @@ final class CoverageRequirements {
      */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
-    /** See {@link #requireKnownBugsReproduced}. */
-    private boolean mustReproduceKnownBugs;
+    private boolean waivesConditions;
 
     /** The designs that must run, by name. */
     private final Map<String, LoadedCopies> designs = new LinkedHashMap<>();
@@ -62,6 +60,14 @@ final class CoverageRequirements {
 
         Design first() {
             return copies.iterator().next();
+        }
+
+        /** A copy whose runs have found a reason against a PASS, or else the first. */
+        Design withGaps() {
+            return copies.stream()
+                    .filter(copy -> !copy.scope().untestedParts().isEmpty())
+                    .findFirst()
+                    .orElse(first());
         }
 
         /** Adds the executed lines of all later copies to the line coverage of the first copy. */
@@ -92,13 +98,19 @@ final class CoverageRequirements {
         earlierRunsByAction.putIfAbsent(action, action.runs());
     }
 
-    /**
-     * Requires that the runs reproduce each known bug of the designs. A known bug is a memory leak that pagetwin has
-     * already noticed while it loaded the design. Only a property that searches all presets can be expected to
-     * reproduce such a leak, so only such a property calls this method.
-     */
-    void requireKnownBugsReproduced() {
-        mustReproduceKnownBugs = true;
+    /** A property that leaves out operations or presets on purpose need not meet the design's conditions. */
+    void waiveConditions() {
+        waivesConditions = true;
+    }
+
+    List<String> describeWaivedConditions(Map<String, Coverage> stepsByDesign) {
+        List<String> messages = new ArrayList<>();
+        if (waivesConditions) {
+            stepsByDesign.values().forEach(steps -> addMessage(messages, "@Sometimes ", steps.conditionsNeverMet()));
+        }
+        return messages.stream()
+                .map(names -> names + ", which these restricted runs never met")
+                .toList();
     }
 
     /** Records which chains among the parameters have run. Called after each try (call) of the property's method. */
@@ -137,8 +149,10 @@ final class CoverageRequirements {
         messages.addAll(describeChainsThatNeverRan());
         designs.forEach((name, copies) -> {
             Coverage steps = stepsByDesign.getOrDefault(name, new Coverage());
-            addMessage(messages, "no " + wordForRun + " met @Sometimes ", steps.conditionsNeverMet());
-            messages.addAll(describeUntestedParts(copies.first()));
+            if (!waivesConditions) {
+                addMessage(messages, "no " + wordForRun + " met @Sometimes ", steps.conditionsNeverMet());
+            }
+            messages.addAll(copies.withGaps().scope().untestedParts());
         });
         return messages;
     }
@@ -146,7 +160,8 @@ final class CoverageRequirements {
     /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
     List<String> adviceOnUntestedCode() {
         List<String> lines = new ArrayList<>();
-        designs.values().forEach(copies -> lines.addAll(copies.first().scope().adviceForUntestedParts()));
+        designs.values()
+                .forEach(copies -> lines.addAll(copies.withGaps().scope().adviceForUntestedParts()));
         return lines;
     }
 
@@ -175,13 +190,6 @@ final class CoverageRequirements {
             }
         });
         return messages;
-    }
-
-    /** The important parts of the design that no run has tested and, if required, its unreproduced known bugs. */
-    private List<String> describeUntestedParts(Design design) {
-        return mustReproduceKnownBugs
-                ? DesignCoverage.untestedByFullSearch(design)
-                : design.scope().untestedParts();
     }
 
     private static List<String> missing(Collection<String> required, Collection<String> reached) {

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.design.DebuggerReplay;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
@@ -172,11 +170,6 @@ public abstract class LockstepContract {
         int count = TestOptions.tries().map(tries -> RUNS_PER_TRY * tries).orElse(DEFAULT_RUNS);
         setup.searchExecutor().execute("searchAgrees", planRuns(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
-        if (presets().isEmpty()) {
-            // All default presets were searched. So if pagetwin noticed a leak while it loaded the design, some run
-            // must have reproduced that leak.
-            statistics.requirements().requireKnownBugsReproduced();
-        }
         // A PASS lists the parts of the schedule that this number of runs has not reached.
         schedule.progressAfter(count).describeOmissions().forEach(statistics::addUntested);
         statistics.addDetailLine("real sizes: " + schedule.progressAfter(count).describeStressRuns());
@@ -227,19 +220,9 @@ public abstract class LockstepContract {
             return;
         }
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
-        replayForDebugger(files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
-    }
-
-    /**
-     * Makes a breakpoint in a hook stop in a counterexample first. Loading a design calls its hooks thousands of times,
-     * to learn how to find its leaks, and the breakpoint would stop in those calls. So this method replays the files
-     * beforehand, on a copy of the design that is loaded without the leak check.
-     */
-    private void replayForDebugger(List<Path> files) {
-        DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(design(), parameters()), files);
     }
 
     /**

@@ -115,6 +115,8 @@ record TestSetup(LockstepChains settings) {
             notePresetsOfDesign(statistics);
             if (settings.requiresFullCoverage) {
                 requireFullCoverage(statistics.requirements());
+            } else if (settings.isRestricted || hasNamedPresets()) {
+                statistics.requirements().waiveConditions();
             }
         }
         return statistics;

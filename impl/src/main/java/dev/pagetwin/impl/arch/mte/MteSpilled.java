@@ -58,7 +58,7 @@ public class MteSpilled extends MteSwapTags {
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         // With every key declared needed, this call releases nothing and only counts.
-        int prefetched = tagStore().endPrefetches(/* needed= */ key -> true);
+        int prefetched = hasStore() ? tagStore().endPrefetches(/* needed= */ _ -> true) : 0;
         // Each read since the last scan has prefetched at most one more slot.
         int maxReadsSinceScan = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
         if (prefetched > keptAtLastScan + maxReadsSinceScan) {

@@ -3,6 +3,7 @@ package dev.pagetwin.impl.arch.mte;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.arch.Scratch;
 import dev.pagetwin.impl.arch.UntaggedSlots;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
@@ -52,9 +53,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     private @MonotonicNonNull SavedTagStore tagStore;
 
     /** Receives tags read from the store. Allocated once, because {@link #swapRestore} must not allocate memory. */
+    @Scratch
     private byte[] restoreBuffer = new byte[0];
 
     /** Scratch buffer for the tags that are being saved. */
+    @Scratch
     private byte[] saveBuffer = new byte[0];
 
     /** For each swap device, how many of its slots have saved tags. Lets swapoff stop its scan early. */
@@ -73,6 +76,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** The store for saved tags. */
     protected final SavedTagStore tagStore() {
         return tagStore != null ? tagStore : createStoreAndBuffers();
+    }
+
+    /** A query of the checker must not create the store. */
+    protected final boolean hasStore() {
+        return tagStore != null;
     }
 
     /** Runs on first use, because the size of a page's tags is known only after {@link #attach}. */
@@ -238,7 +246,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * file-backed.
      */
     protected final byte @Nullable [] savedTags(@SlotNo int slot) {
-        return tagStore().getEvenFromFile(key(slot), restoreBuffer) ? restoreBuffer : null;
+        return tagStore != null && tagStore.getEvenFromFile(key(slot), restoreBuffer) ? restoreBuffer : null;
     }
 
     /** Tells the checker which tags a swap-in of the slot would restore. Returns false if none are saved. */
@@ -254,6 +262,9 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     @Override
     public void leakedTags(Consumer<String> report) {
+        if (!hasStore()) {
+            return;
+        }
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             if (hasLeakedTags(Ids.slot(slot))) {
                 report.accept("saved tags of slot s" + slot + ", which is free");

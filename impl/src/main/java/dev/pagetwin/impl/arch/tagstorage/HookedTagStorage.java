@@ -12,6 +12,7 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.BitSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -145,6 +146,11 @@ public final class HookedTagStorage extends TagStorage {
                 }
             }
         }
+    }
+
+    @Override
+    public boolean isAnyBlockTaken() {
+        return IntStream.range(0, taken.length).anyMatch(this::isTaken);
     }
 
     // The next three methods do nothing, because the design does their work itself, through Env.

@@ -362,6 +362,11 @@ public class TagStorage {
     /** Gives back each block that has no users, and describes to {@code report} each block for which that fails. */
     public void reclaimIdleBlocks(Consumer<String> report) {}
 
+    /** Whether a design holds a block, which it may do after the block's last user has gone. */
+    public boolean isAnyBlockTaken() {
+        return false;
+    }
+
     // ---- parked tags
 
     /** Whether the page has {@code PG_mte_tagged} or parked tags. */

@@ -6,6 +6,7 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.impl.swap.SwapMap;
+import dev.pagetwin.spec.id.FolioLock;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -40,9 +41,6 @@ public final class TagBuffers {
      * design loads the snapshot, it allocates again the 2 buffers that it knows of. So 1 buffer had leaked.
      */
     private int leakedBeforeSnapshot;
-
-    /** Whether the design has ever asked for a tag buffer. */
-    private boolean hasAllocated;
 
     /** Scratch space for the number of buffers in a snapshot. */
     private final byte[] snapshotByte = new byte[1];
@@ -83,11 +81,6 @@ public final class TagBuffers {
         return allocations;
     }
 
-    /** Whether the design has ever asked for a tag buffer. */
-    public boolean hasAllocated() {
-        return hasAllocated;
-    }
-
     /**
      * Counts an allocation by the running hook, and returns false if it is made to fail. Allocates nothing itself.
      *
@@ -98,7 +91,6 @@ public final class TagBuffers {
         if (injected == null) {
             throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
         }
-        hasAllocated = true;
         allocations++;
         return !injected.fails(allocations);
     }
@@ -171,17 +163,7 @@ public final class TagBuffers {
             }
         }
         for (int pfn = 0; pfn < geometry.frames(); pfn++) {
-            if (frames.locked(Ids.pfn(pfn))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Whether any frame is allocated. */
-    public boolean anyResident() {
-        for (int pfn = 0; pfn < geometry.frames(); pfn++) {
-            if (!frames.isFree(Ids.pfn(pfn))) {
+            if (frames.locked(Ids.pfn(pfn)) && frames.lock(Ids.pfn(pfn)) != FolioLock.OFFLINE) {
                 return true;
             }
         }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.design.DebuggerReplay;
 import dev.pagetwin.checker.design.DesignClassPath;
 import dev.pagetwin.checker.design.DesignSource;
 import dev.pagetwin.checker.design.UserDesign;
@@ -199,22 +198,6 @@ public final class DesignOptions {
                     "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
         }
         return paths;
-    }
-
-    /**
-     * Replays these counterexample files in advance, for the sake of a user who has set a breakpoint in the design.
-     *
-     * <p>A normal load calls the design's methods thousands of times, to prepare the check for memory leaks. A debugger
-     * would stop in those calls before it got to the counterexample. So this method loads a copy of the design without
-     * that preparation, and replays the files on the copy first. The results are ignored.
-     */
-    public void replayForDebugger(List<Path> files) {
-        if (names.size() == 1 && !isBuiltIn(singleName())) {
-            DebuggerReplay.replayInAdvance(
-                    () -> UserDesign.loadWithoutLeakCheck(
-                            classWithArguments(), runtimeClasspath(), /* testLoader= */ null),
-                    files);
-        }
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.inspect.copy.FieldCopier;
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
@@ -12,70 +11,63 @@ import dev.pagetwin.checker.model.guard.LockOrderWords;
 import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.OwnProperties;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.QueryWatch;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.Machine;
 import java.lang.reflect.Field;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/**
- * Wraps one instance of a user's design (the implementation under test) in a booted kernel. {@link Inspector#attach}
- * creates it. Through this wrapper, pagetwin does three things:
- *
- * <ul>
- *   <li>It looks for memory leaks in the design.
- *   <li>It calls the design's {@code @Always} methods, which must hold after every step, and its {@code @Sometimes}
- *       methods, which must hold after at least one step.
- *   <li>It saves and loads the design's state, so that an exhaustive search can return to an earlier state.
- * </ul>
- */
+/** One instance of a user's design in a booted kernel, as the checker sees it: its leaks, properties and snapshots. */
 final class InspectedDesign implements DesignHooks, OwnProperties {
-    /** What is known about the design's class. All instances of the design share it. */
-    private final DesignAnalysis analysis;
-
-    /**
-     * Collects the name of each field that still holds objects after all pages are freed, if it is unknown whether
-     * those objects are leaked. The {@link Inspector} reports these fields after the run.
-     */
-    private final Set<String> fieldsWithLeftovers;
-
-    /** Collects a message for each failure of the design outside any kernel step, such as in its {@code save}. */
-    private final Set<String> failuresOutsideSteps;
-
+    private final Inspector inspector;
     private final Kernel kernel;
     private final DesignHooks design;
+
     /** The kernel's objects to which the design may refer. They are not copied with the design. */
     private final List<Object> services;
 
-    /** The design, followed by pagetwin's built-in hooks for saving tags if the design has none of its own. */
-    private final List<DesignHooks> designAndTagHooks;
+    /** pagetwin's own hooks for saving tags, if the design has none. */
+    private final @Nullable DesignHooks builtInStore;
 
-    /** Tracks the design's Java locks, and the order in which they were taken. */
     private final DesignLocks locks;
-    /** Copies the fields that the design does not save itself. Null until the state is first saved or loaded. */
-    private @MonotonicNonNull FieldCopier copier;
+    private final LeakRule leakRule;
+    private final QueryWatch watch;
+
+    /** Null unless a leftover counts as a leak, in the search for a run that shows one. */
+    private final @Nullable FieldSnapshot atBoot;
+
+    /** Null until the first snapshot. A random test takes none, and so works for a design that cannot be copied. */
+    private @MonotonicNonNull DesignSnapshots snapshots;
 
     InspectedDesign(
-            DesignAnalysis analysis,
-            Set<String> fieldsWithLeftovers,
-            Set<String> failuresOutsideSteps,
+            Inspector inspector,
             Kernel kernel,
             DesignHooks design,
-            List<Object> services) {
-        this.analysis = analysis;
-        this.fieldsWithLeftovers = fieldsWithLeftovers;
-        this.failuresOutsideSteps = failuresOutsideSteps;
+            List<Object> services,
+            QueryWatch watch,
+            boolean failsOnLeftovers) {
+        this.inspector = inspector;
         this.kernel = kernel;
         this.design = design;
         this.services = services;
-        this.designAndTagHooks = design instanceof ArchHooks ? List.of(design) : List.of(design, kernel.designState());
-        this.locks = new DesignLocks(design, analysis.userClasses());
+        this.builtInStore = design instanceof ArchHooks ? null : kernel.designState();
+        this.locks = new DesignLocks(design, inspector.userClasses);
+        this.leakRule = new LeakRule(design, inspector.fields);
+        this.watch = watch;
+        this.atBoot = failsOnLeftovers ? FieldSnapshot.take(design) : null;
+    }
+
+    DesignHooks design() {
+        return design;
     }
 
     @Override
@@ -84,17 +76,12 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Whether the design has lost one of its tag buffers, the memory that it has allocated for saved tags. As in
-     * kmemleak, a buffer is lost if no field leads to it.
-     *
-     * <p>The design may have an object that reflection cannot search, and the buffer may be inside that object. Such a
-     * design gets the benefit of the doubt while a page is swapped out or migrating. At any other time, it needs no
-     * buffer, and a buffer that cannot be found counts as lost.
+     * As in kmemleak, a buffer is lost if no field leads to it. It may be inside an object that reflection cannot
+     * search, so such a design gets the benefit of the doubt while a page is swapped out or migrating.
      */
     boolean hasLostAnyBuffer(Set<byte[]> buffers) {
         Set<Object> reachable = ObjectGraph.identitySet();
-        ReflectedClasses.fields(design.getClass())
-                .forEach(field -> ObjectGraph.walk(design, field, (_, object) -> reachable.add(object)));
+        ReflectedClasses.fields(design.getClass()).forEach(field -> ObjectGraph.walk(design, field, reachable::add));
         if (reachable.containsAll(buffers)) {
             return false;
         }
@@ -103,147 +90,117 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         return !mayBeHidden;
     }
 
-    /**
-     * Reports the leaks that the design finds itself, and then those that the {@link LeakRule} finds by counting the
-     * Java objects in the design's fields. Also refuses the design if one of its static fields has changed.
-     */
     @Override
     public void leakedTags(Consumer<String> report) {
-        analysis.statics().requireUnchanged();
-        designAndTagHooks.forEach(hooks -> hooks.leakedTags(report));
-        LeakRule leakRule = analysis.leakRule();
-        if (leakRule == null) {
+        inspector.statics.requireUnchanged();
+        if (inspector.hasLeakedTags) {
+            watch.before();
+            design.leakedTags(report);
+            watch.after("leakedTags");
+        }
+        if (builtInStore != null) {
+            builtInStore.leakedTags(report);
+        }
+        if (kernel.view().isEmpty()) {
+            judge(leakRule.leftovers(), report);
+        }
+    }
+
+    private void judge(List<Field> leftovers, Consumer<String> report) {
+        String leak = leftovers.size() == 1 ? findStaleTags(leftovers.getFirst()) : null;
+        if (leak != null) {
+            report.accept(leak);
             return;
         }
-        boolean trylockHasFailed = lockGuard().rules().hasTrylockFailed();
-        leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
-        // After a failed trylock the design may have deferred its frees, so leftovers are normal.
-        if (!trylockHasFailed) {
-            for (Field field : leakRule.findFieldsWithLeftovers(design, kernel)) {
-                fieldsWithLeftovers.add(field.getName());
+        leftovers.removeAll(inspector.fields.ownLeakCheck());
+        for (Field leftover : leftovers) {
+            if (atBoot == null) {
+                inspector.fieldsWithLeftovers().add(leftover.getName());
+            } else if (inspector.fieldsWithLeftovers().contains(leftover.getName())) {
+                report.accept(leakRule.describe(leftover, atBoot));
             }
         }
     }
 
-    /** The names of the {@code @Always} methods that fail in this state of the specification. */
-    @Override
-    public List<String> brokenInvariants(Machine machine) {
-        return analysis.alwaysMethods().failing(design, machine);
+    private @Nullable String findStaleTags(Field leftover) {
+        boolean canBeShown = inspector.canShowStaleTags
+                && leakRule.wasEmptyAtBoot(leftover)
+                && !inspector.fields.readByLeakCheck().contains(leftover);
+        return canBeShown && design instanceof ArchHooks store ? StaleTags.find(store, leftover, kernel) : null;
     }
 
-    /**
-     * Whether each {@code @Sometimes} method holds in this state of the specification, by name.
-     *
-     * @throws Unsupported if a method throws or hangs
-     */
+    @Override
+    public boolean hasLeftovers() {
+        return !inspector.fieldsWithLeftovers().isEmpty();
+    }
+
+    @Override
+    public List<String> brokenInvariants(Machine machine) {
+        List<String> broken = new ArrayList<>();
+        inspector.always.evaluate(design, machine, watch).forEach((name, holds) -> {
+            if (!holds) {
+                broken.add(name);
+            }
+        });
+        return broken;
+    }
+
+    /** @throws Unsupported if a method throws or hangs */
     @Override
     public Map<String, Boolean> conditionsReached(Machine machine) {
         try {
-            return analysis.sometimesMethods().evaluate(design, machine);
+            return inspector.sometimes.evaluate(design, machine, watch);
         } catch (Throwable e) {
-            throw recordFailureOutsideStep("a @Sometimes method", e);
+            throw inspector.refuse(
+                    "a @Sometimes method fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
         }
     }
 
-    /**
-     * Records that a method of the design has failed outside any kernel step, so that the design cannot get a PASS.
-     * Returns the exception that ends the search, which on its own might count only as a skip.
-     */
-    private Unsupported recordFailureOutsideStep(String method, Throwable e) {
-        String failure = method + " fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e));
-        failuresOutsideSteps.add(failure);
-        return new Unsupported(design.getClass().getName() + ": " + failure);
-    }
-
-    /**
-     * Whether snapshots are in use in this kernel: true once {@link #save} or {@link #load} has been called. An
-     * exhaustive search calls {@code save} right after boot. A random test never does, and so also works for a design
-     * that cannot be copied.
-     */
     @Override
     public boolean canSave() {
-        return copier != null;
+        return snapshots != null;
     }
 
     /**
-     * Returns the design's state as an array of longs (words). It has three sections:
+     * Returns the number of words of the built-in store, those, the design's, and the orders of its locks.
      *
-     * <ol>
-     *   <li>what the hooks save themselves, in their own {@code save} methods;
-     *   <li>the remaining fields, which the {@link #copier} copies;
-     *   <li>the orders in which locks were taken, for the detection of deadlocks.
-     * </ol>
-     *
-     * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
+     * @throws Unsupported if the design has state that cannot be copied
      */
     @Override
     public long[] save() {
-        // Give the design's code a new budget of work. Code that exceeds the budget counts as hung.
         HangDetector.resetBudget(kernel.geometry());
-        LongArrayList words = callOwnSaveMethods();
-        words.addAll(copier().save());
+        long[] store = builtInStore == null ? new long[0] : builtInStore.save();
+        LongArrayList words = LongArrayList.newListWith(store.length);
+        words.addAll(store);
+        words.addAll(snapshots().save());
         return locks.save(words.toArray());
     }
 
-    /** Returns the first section: for each object that can save itself, the number of its words and then the words. */
-    private LongArrayList callOwnSaveMethods() {
-        LongArrayList words = new LongArrayList();
-        try {
-            for (DesignHooks hooks : designAndTagHooks) {
-                if (hooks.canSave()) {
-                    long[] saved = hooks.save();
-                    words.add(saved.length);
-                    words.addAll(saved);
-                }
-            }
-        } catch (Throwable e) {
-            throw recordFailureOutsideStep("save", e);
-        }
-        return words;
-    }
-
-    /**
-     * Restores a state that {@link #save} has returned.
-     *
-     * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
-     */
+    /** @throws Unsupported if the design has state that cannot be copied */
     @Override
     public void load(long[] saved) {
-        long[] withoutLockOrders = LockOrderWords.withoutOrders(saved);
         HangDetector.resetBudget(kernel.geometry());
-        long[] copiedFields = callOwnLoadMethods(withoutLockOrders);
-        copier().load(copiedFields);
+        long[] words = LockOrderWords.withoutOrders(saved);
+        int designAt = 1 + (int) words[0];
+        if (builtInStore != null) {
+            builtInStore.load(Arrays.copyOfRange(words, 1, designAt));
+        }
+        snapshots().load(Arrays.copyOfRange(words, designAt, words.length));
         locks.load(saved);
     }
 
-    /** Loads the first section, and returns the words after it. */
-    private long[] callOwnLoadMethods(long[] words) {
-        int offset = 0;
-        try {
-            for (DesignHooks hooks : designAndTagHooks) {
-                if (hooks.canSave()) {
-                    int length = (int) words[offset];
-                    int end = offset + 1 + length;
-                    hooks.load(Arrays.copyOfRange(words, offset + 1, end));
-                    offset = end;
-                }
-            }
-        } catch (Throwable e) {
-            throw recordFailureOutsideStep("load", e);
-        }
-        return Arrays.copyOfRange(words, offset, words.length);
+    @Override
+    public void countFieldValues() {
+        inspector.values.add(design);
     }
 
-    /** Returns the copier, which is created on first use. */
-    private FieldCopier copier() {
-        if (copier == null) {
-            if (!design.canSave() && !ReflectedClasses.hasOnlyReadableFields(design.getClass())) {
-                throw new Unsupported(design.getClass().getName()
-                        + ": cannot copy a superclass from the JDK; implement canSave, save and load");
-            }
-            copier = new FieldCopier(
-                    design, analysis.copiedFields(), kernel.tagAccess(), services, analysis.userClasses());
+    private DesignSnapshots snapshots() {
+        if (snapshots == null) {
+            snapshots = new DesignSnapshots(
+                    design,
+                    fields -> new FieldCopier(design, fields, kernel.tagAccess(), services, inspector.userClasses),
+                    inspector::refuse);
         }
-        return copier;
+        return snapshots;
     }
 }

@@ -29,8 +29,10 @@ final class LockStateHash {
         List<Object> objects = new ArrayList<>(classes);
         objects.add(design);
         List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
+        // A statistic is no lock, and counting must not hide the race.
+        fields.removeIf(ReflectedClasses::isScratch);
         classes.forEach(type -> fields.addAll(ReflectedClasses.staticFields(type)));
-        fields.forEach(field -> ObjectGraph.walk(design, field, (_, object) -> objects.add(object)));
+        fields.forEach(field -> ObjectGraph.walk(design, field, object -> objects.add(object)));
         long hash = 0;
         for (Object object : objects) {
             hash = hash * PRIME + valueOf(object);
@@ -43,7 +45,7 @@ final class LockStateHash {
      * A hash of one object's own state. The JDK's locks have no common method that tells their state, but each prints
      * it.
      */
-    private static int valueOf(Object object) {
+    private static long valueOf(Object object) {
         boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
         return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);
     }

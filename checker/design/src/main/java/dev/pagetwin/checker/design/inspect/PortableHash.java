@@ -78,7 +78,7 @@ final class PortableHash {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
         if (!ordered && (parent instanceof Map || parent instanceof Set)) {
             for (TableEntry entry : TableEntry.entriesOf(parent)) {
-                long label = ObjectHash.deep(entry.key(), /* design= */ null);
+                long label = ObjectHash.exact(entry.key(), /* design= */ null).value();
                 visitor.accept(entry.key(), label);
                 visitor.accept(entry.value(), ~label);
             }

@@ -1,7 +1,11 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.CrashRule;
+import dev.pagetwin.impl.QueryWatch;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.Sometimes;
 import dev.pagetwin.spec.Machine;
@@ -11,12 +15,15 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Finds and calls the properties that a design declares. A property is a boolean method with the annotation
@@ -31,8 +38,11 @@ final class PropertyMethods {
     /** The methods, by the name of their property. */
     private final Map<String, Method> methods = new TreeMap<>();
 
+    private final Class<? extends Annotation> annotation;
+
     /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
     PropertyMethods(Class<?> design, Class<? extends Annotation> annotation) {
+        this.annotation = annotation;
         for (Method method : findAnnotated(design, annotation)) {
             String name = Character.toUpperCase(method.getName().charAt(0))
                     + method.getName().substring(1);
@@ -90,32 +100,41 @@ final class PropertyMethods {
     }
 
     /** Whether each property holds, in the order of {@link #names}. Throws whatever a method throws. */
-    Map<String, Boolean> evaluate(Object design, Machine machine) {
+    Map<String, Boolean> evaluate(Object design, Machine machine, QueryWatch watch) {
         if (methods.isEmpty()) {
             return Map.of();
         }
         Map<String, Boolean> results = new LinkedHashMap<>();
-        methods.forEach((name, method) -> results.put(name, holds(method, design, machine)));
+        methods.forEach((name, method) -> {
+            watch.before();
+            results.put(name, holds(name, method, design, machine));
+            watch.after(method.getName());
+        });
         return results;
     }
 
-    /** The names of the properties that do not hold. */
-    List<String> failing(Object design, Machine machine) {
-        List<String> names = new ArrayList<>();
-        methods.forEach((name, method) -> {
-            if (!holds(method, design, machine)) {
-                names.add(name);
-            }
-        });
-        return names;
+    /** A message for each property of an object that the design holds, unless the design has one of that name. */
+    List<String> neverCalledInPartsOf(Object design) {
+        Set<Class<?>> parts = new HashSet<>();
+        ReflectedClasses.fields(design.getClass())
+                .forEach(field -> ObjectGraph.walk(design, field, part -> parts.add(part.getClass())));
+        Set<String> called = methods.values().stream().map(Method::getName).collect(Collectors.toSet());
+        return parts.stream()
+                .filter(ReflectedClasses::isUserClass)
+                .flatMap(part -> findAnnotated(part, annotation).stream())
+                .filter(method -> !called.contains(method.getName()))
+                .map(method -> "@" + annotation.getSimpleName() + " "
+                        + method.getDeclaringClass().getSimpleName() + "." + method.getName()
+                        + " is never called; call it from a property of that name in the design")
+                .toList();
     }
 
-    private static boolean holds(Method method, Object design, Machine machine) {
+    private static boolean holds(String name, Method method, Object design, Machine machine) {
         try {
             return Boolean.TRUE.equals(
                     method.getParameterCount() == 0 ? method.invoke(design) : method.invoke(design, machine));
         } catch (ReflectiveOperationException e) {
-            throw CaughtExceptions.rethrow(Objects.requireNonNullElse(e.getCause(), e));
+            throw CaughtExceptions.rethrow(CrashRule.inProperty(name, Objects.requireNonNullElse(e.getCause(), e)));
         }
     }
 }

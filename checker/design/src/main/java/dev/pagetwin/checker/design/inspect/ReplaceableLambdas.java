@@ -37,7 +37,7 @@ final class ReplaceableLambdas {
         if (!isFinal(field)) {
             replaceable.add(ReflectedClasses.read(field, field.getDeclaringClass()));
         }
-        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
+        ObjectGraph.walk(field.getDeclaringClass(), field, object -> {
             if (isMutableContainer(object)) {
                 DirectReferences.forEach(object, (label, child) -> {
                     // The comparator of a sorted collection cannot be replaced.

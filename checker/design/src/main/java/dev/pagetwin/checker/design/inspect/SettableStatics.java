@@ -137,7 +137,7 @@ final class SettableStatics {
      */
     private static boolean holdsOnlyConstants(Field field) {
         List<Object> parts = new ArrayList<>();
-        ObjectGraph.walk(field.getDeclaringClass(), field, (place, part) -> parts.add(part));
+        ObjectGraph.walk(field.getDeclaringClass(), field, part -> parts.add(part));
         return parts.stream().allMatch(part -> isImmutable(part.getClass()));
     }
 

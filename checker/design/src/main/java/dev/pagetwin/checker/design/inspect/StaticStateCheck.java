@@ -6,7 +6,6 @@ import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.lang.reflect.Field;
 import java.util.Collection;
-import java.util.ConcurrentModificationException;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -55,7 +54,7 @@ final class StaticStateCheck {
      * the design.
      */
     private static void refuseSharedLocks(Field field) {
-        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
+        ObjectGraph.walk(field.getDeclaringClass(), field, object -> {
             if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {
                 throw changeError(field);
             }
@@ -63,12 +62,8 @@ final class StaticStateCheck {
     }
 
     private static long hash(Field field) {
-        try {
-            return ObjectHash.deep(ReflectedClasses.read(field, field.getDeclaringClass()), /* design= */ null);
-        } catch (ConcurrentModificationException e) {
-            // Another thread is changing the field's contents right now.
-            throw changeError(field);
-        }
+        return ObjectHash.exact(ReflectedClasses.read(field, field.getDeclaringClass()), /* design= */ null)
+                .value();
     }
 
     private static Unsupported changeError(Field field) {

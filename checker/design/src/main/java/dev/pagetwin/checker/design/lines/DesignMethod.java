@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.design.lines;
 
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.Sometimes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.objectweb.asm.Handle;
 import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
 import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.FieldInsnNode;
@@ -64,6 +67,12 @@ record DesignMethod(ClassNode owner, MethodNode code) {
     /** The method's name and descriptor, such as {@code save()[J}. */
     String signature() {
         return code.name + code.desc;
+    }
+
+    boolean isProperty() {
+        Set<String> marks = Set.of(Type.getDescriptor(Always.class), Type.getDescriptor(Sometimes.class));
+        return code.visibleAnnotations != null
+                && code.visibleAnnotations.stream().anyMatch(annotation -> marks.contains(annotation.desc));
     }
 
     boolean isPrivate() {

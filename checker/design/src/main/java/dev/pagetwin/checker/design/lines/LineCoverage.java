@@ -62,6 +62,9 @@ public final class LineCoverage {
     /** The name and descriptor of each method that the design's code calls. */
     private final Set<String> calledSignatures = new HashSet<>();
 
+    /** Those of them that a hook can reach. */
+    private final Set<String> calledByHooks = new HashSet<>();
+
     /** Messages about class files that could not be read or instrumented. */
     private final List<String> problems = new ArrayList<>();
 
@@ -81,8 +84,17 @@ public final class LineCoverage {
             return;
         }
         testable.addAll(TestableMethods.find(design, code));
+        Set<String> queries = new HashSet<>(Set.of("leakedTags"));
+        for (DesignMethod method : code.methods()) {
+            if (method.isProperty()) {
+                queries.add(method.sourceName());
+            }
+        }
         for (DesignMethod method : code.methods()) {
             method.allCallees().forEach(callee -> calledSignatures.add(callee.signature()));
+            if (testable.contains(method) && !queries.contains(method.sourceName())) {
+                method.allCallees().forEach(callee -> calledByHooks.add(callee.signature()));
+            }
         }
         code.classes().forEach(this::instrument);
     }
@@ -149,12 +161,14 @@ public final class LineCoverage {
         return calledSignatures.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }
 
-    /**
-     * Forgets what has run so far. While pagetwin loads a design, it runs the design without comparing it with the
-     * specification. The lines that run then must not count as tested.
-     */
-    public synchronized void reset() {
-        probes.values().forEach(ExecutionData::reset);
+    /** Like {@link #mayCall}, but leaves out overridden methods, and those that only the checker calls. */
+    public synchronized boolean hooksMayCall(String signature) {
+        return calledByHooks.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
+    }
+
+    /** The design's own classes that its code can reach. */
+    public synchronized List<String> classNames() {
+        return classes.stream().map(file -> file.type().name.replace('/', '.')).toList();
     }
 
     /** The probes that were hit so far. */

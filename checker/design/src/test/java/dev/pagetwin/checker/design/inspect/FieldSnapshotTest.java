@@ -2,19 +2,13 @@ package dev.pagetwin.checker.design.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.design.inspect.graph.Label;
-import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
-import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Route;
-import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.code.FieldChange;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 import org.eclipse.collections.impl.set.mutable.primitive.IntHashSet;
 import org.junit.jupiter.api.Test;
@@ -59,24 +53,5 @@ class FieldSnapshotTest {
                         "bits{9}: none -> present",
                         "ring.slot: 0 -> 5",
                         "words[10..89]: 0*80 -> 0x10000000000*80");
-    }
-
-    @Test
-    void namesLeakedEntries() {
-        store.chunks[1][5] = new byte[1];
-        store.list.add(new Key(0, 2));
-        IntStream.range(8, 14).forEach(slot -> store.bySlot.put(slot, new byte[1]));
-        Route elements = Route.EMPTY.then(Label.ELEMENT);
-        assertThat(leaked("chunks", elements.then(Label.ELEMENT))).isEqualTo("chunks[1][5]");
-        assertThat(leaked("list", elements)).isEqualTo("list[0] = Key(mm=0, va=2)");
-        assertThat(leaked("bySlot", elements)).isEqualTo("bySlot[8], bySlot[9], bySlot[10], bySlot[11] and 2 more");
-    }
-
-    private String leaked(String name, Route route) {
-        Field field = ReflectedClasses.fields(Store.class).stream()
-                .filter(candidate -> candidate.getName().equals(name))
-                .findFirst()
-                .orElseThrow();
-        return LeakedObjectNames.describe(store, field, List.of(new Place(field, route)));
     }
 }

@@ -50,16 +50,6 @@ public final class DesignCoverage {
         return withAdviceOnGaps(List.of(ModelVerdicts.judge(new Gaps(RESULT_NAME, untested))), design);
     }
 
-    /**
-     * The design's gaps after a search of all presets (machine configurations) has found no failure. A bug that is
-     * known from inspecting the design's class counts as a gap, because the search should have found it.
-     */
-    public static List<String> untestedByFullSearch(Design design) {
-        List<String> untested = new ArrayList<>(design.scope().untestedParts());
-        design.scope().knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));
-        return untested;
-    }
-
     /** Adds the design's advice on closing its gaps to the last result that lists gaps. */
     public static List<TestResult> withAdviceOnGaps(List<TestResult> tests, Design design) {
         List<TestResult> results = new ArrayList<>(tests);

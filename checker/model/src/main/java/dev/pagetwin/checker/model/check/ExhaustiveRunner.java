@@ -97,7 +97,7 @@ final class ExhaustiveRunner {
                 cex,
                 cexFileName,
                 notSearched,
-                check.design().scope().untestedParts());
+                untestedParts(rows));
         RunResult result = new RunResult(
                 testResults(report, cex, writer),
                 verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),
@@ -106,6 +106,18 @@ final class ExhaustiveRunner {
                 verdictLine -> ExplorePage.of(report, FailureResults.linksToPage(cex), throughput)
                         .html(verdictLine));
         return new Outcome(result, report.monitorsForReview());
+    }
+
+    private List<String> untestedParts(List<ExplorationResult> rows) {
+        if (rows.getLast().failingSteps() != null) {
+            return List.of();
+        }
+        List<String> untested = check.design().scope().untestedParts();
+        if (untested.isEmpty() && rows.stream().anyMatch(ExplorationResult::hasLeftovers)) {
+            // A worker or an earlier process has seen it.
+            return List.of("a field is not as at boot once all pages are freed; pagetwin check names it");
+        }
+        return untested;
     }
 
     private List<ExplorationResult> searchUpToFirstFailure() {

@@ -109,11 +109,7 @@ record RandomCheckReporter(
         RandomSearch search = findings.search();
         ShrunkFailure failure = findings.failure();
         ReplaySummary fileCounts = findings.replayer().summary();
-        boolean searchedEverything = settings.presets().isEmpty() && failure == null;
-        // After a search of all presets, a known bug that no run has reproduced also counts as untested.
-        List<String> untested = searchedEverything
-                ? DesignCoverage.untestedByFullSearch(design)
-                : design.scope().untestedParts();
+        List<String> untested = design.scope().untestedParts();
         return new CheckReport(
                 design.name(),
                 context.seed(),

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.code;
 
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says what the runs so far have tested of a design (the implementation under test), and what they have not. A check
@@ -25,14 +26,6 @@ public interface DesignScope {
         return List.of();
     }
 
-    /**
-     * Bugs that were found by inspecting the design's class, before any run. If there are any, and a search of all
-     * presets finds no failure, the check is INCONCLUSIVE.
-     */
-    default List<String> knownBugs() {
-        return List.of();
-    }
-
     // ---- answers that are only printed
 
     /** Lines of advice that show the author how to test the {@link #untestedParts}. */
@@ -48,5 +41,10 @@ public interface DesignScope {
     /** Sentences on what was and was not checked, for {@code --verbose} and the JSON and HTML reports. */
     default List<String> notes() {
         return List.of();
+    }
+
+    /** The design's field that has had the most values in an exhaustive search, or null. */
+    default @Nullable String fieldWithMostValues() {
+        return null;
     }
 }

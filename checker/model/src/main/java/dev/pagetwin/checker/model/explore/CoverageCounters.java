@@ -84,8 +84,11 @@ final class CoverageCounters {
      */
     static final int WIDENING_GOAL_MET = FIRST_SINGLE + 7;
 
+    /** Above 0 if the design has had leftovers. A counter also arrives from a cluster's workers and a checkpoint. */
+    static final int LEFTOVERS = FIRST_SINGLE + 8;
+
     /** The first of the counters for {@link ExplorationSettings#designConditions}, which follow {@link #NAMES}. */
-    static final int FIRST_DESIGN_CONDITION = FIRST_SINGLE + 8;
+    static final int FIRST_DESIGN_CONDITION = FIRST_SINGLE + 9;
 
     private CoverageCounters() {}
 
@@ -111,7 +114,8 @@ final class CoverageCounters {
                 "progress searched", // PROGRESS_SEARCHED
                 "progress undecided", // PROGRESS_UNDECIDED
                 "together", // FEATURES_TOGETHER
-                "wide")); // WIDENING_GOAL_MET
+                "wide", // WIDENING_GOAL_MET
+                "leftovers")); // LEFTOVERS
         return List.copyOf(names);
     }
 

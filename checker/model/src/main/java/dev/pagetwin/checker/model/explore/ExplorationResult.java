@@ -92,6 +92,11 @@ public record ExplorationResult(
 
     // ---- single counters
 
+    /** Whether a field of the design was not as at boot in a state without pages. */
+    public boolean hasLeftovers() {
+        return counter(CoverageCounters.LEFTOVERS) > 0;
+    }
+
     /** The number of states in which no operation changes anything. This is only a statistic, and no failure. */
     public long stuckStates() {
         return counter(CoverageCounters.STUCK_STATES);

@@ -121,6 +121,7 @@ final class PairExpander extends MachineExpander {
     public void expand(Sink sink) {
         coverage.countState(loaded.machine(), sink);
         countDesignConditions(sink);
+        impl.ownProperties().countFieldValues();
         if (!kernel.isInLoadedState()) {
             throw new Unsupported(
                     List.of(
@@ -149,6 +150,9 @@ final class PairExpander extends MachineExpander {
         // "Stuck" means that no step has changed the state. This is only a statistic, and no failure.
         if (judge.isStateStuck()) {
             sink.count(CoverageCounters.STUCK_STATES);
+        }
+        if (impl.ownProperties().hasLeftovers()) {
+            sink.count(CoverageCounters.LEFTOVERS);
         }
     }
 

@@ -8,8 +8,29 @@ import dev.pagetwin.spec.refinement.DesignPromise;
 public final class CrashRule {
     private CrashRule() {}
 
+    /** Marks an exception as thrown by one of the design's own properties, and returns it. */
+    public static Throwable inProperty(String name, Throwable thrown) {
+        thrown.addSuppressed(new InProperty(name));
+        return thrown;
+    }
+
+    private static final class InProperty extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final String name;
+
+        InProperty(String name) {
+            this.name = name;
+        }
+    }
+
     /** The name of the rule that the design has broken by this exception. Causes count too, except a RepError. */
     public static String nameFor(Throwable thrown) {
+        for (Throwable mark : thrown.getSuppressed()) {
+            if (mark instanceof InProperty property) {
+                return property.name;
+            }
+        }
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {
                 return "NoLeakedTagStorage";

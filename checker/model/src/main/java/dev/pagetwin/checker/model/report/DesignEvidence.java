@@ -98,7 +98,8 @@ final class DesignEvidence {
         Optional<String> writeOfLeakedField = findWriteOfLeakedField();
         if (writeOfLeakedField.isPresent()) {
             lines.add(writeOfLeakedField.get());
-        } else {
+        } else if (!isLeak(failure)) {
+            // The last write before a leak shows is often a correct one, long after the count went wrong.
             lines.addAll(lastFieldWrites());
         }
         return lines;

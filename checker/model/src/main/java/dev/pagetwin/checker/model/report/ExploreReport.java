@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
@@ -179,7 +180,7 @@ public record ExploreReport(
             gaps.add("it never had " + widening.goal());
         }
         if (!sawEveryState) {
-            gaps.add(describeLimit(search));
+            gaps.add(describeLimit(search) + describeCauseOfStates(search));
         }
         // In each state, the progress check looks for a way to finish all calls and free all memory. It may give up.
         if (search.statesWithProgressUndecided() > 0) {
@@ -202,6 +203,14 @@ public record ExploreReport(
         return reasonForEarlyStop == null
                 ? "the depth of " + search.settings().depth() + " steps was reached"
                 : "stopped at depth " + search.depth() + ", " + reasonForEarlyStop;
+    }
+
+    private static String describeCauseOfStates(ExplorationResult search) {
+        Design design = search.settings().design();
+        String field = design == null || search.outcome().reason() == null || isFailure(search)
+                ? null
+                : design.scope().fieldWithMostValues();
+        return field == null ? "" : "; of the design's fields, " + field + " has the most values";
     }
 
     /**

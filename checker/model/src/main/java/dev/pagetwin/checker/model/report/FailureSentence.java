@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.harm.StoreHistory;
 import dev.pagetwin.checker.model.harm.StoreHistory.Kind;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Ldg;
@@ -53,6 +54,10 @@ public final class FailureSentence {
     }
 
     private String describe() {
+        if (failure.differences().stream()
+                .anyMatch(difference -> difference.place().equals(StatePath.AT_BOOT))) {
+            return "the design's invariant " + String.join(", ", failure.broken()) + " is false before any step";
+        }
         WrongValue read = wrongValueReadByFailingStep();
         if (read != null) {
             return read.sentence();

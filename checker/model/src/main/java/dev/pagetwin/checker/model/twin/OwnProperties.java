@@ -26,4 +26,12 @@ public interface OwnProperties {
     default Map<String, Boolean> conditionsReached(Machine machine) {
         return Map.of();
     }
+
+    /** Whether some run in this process has left a field of the design unlike at boot, with no page in use. */
+    default boolean hasLeftovers() {
+        return false;
+    }
+
+    /** Counts the current values for {@link DesignScope#fieldWithMostValues}. */
+    default void countFieldValues() {}
 }

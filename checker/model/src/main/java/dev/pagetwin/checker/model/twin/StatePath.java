@@ -35,6 +35,9 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
     /** The result of a step. */
     static final StatePath RESULT = named("result");
 
+    /** The state before the first step, in which one of the design's invariants is false. */
+    public static final StatePath AT_BOOT = named("invariant at boot");
+
     /** The exception that a step has thrown. */
     static final StatePath EXCEPTION = named("exception");
 

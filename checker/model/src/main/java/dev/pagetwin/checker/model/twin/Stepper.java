@@ -9,8 +9,9 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Takes steps on one side alone, either the specification or an implementation, from any saved state. The
@@ -77,10 +78,11 @@ interface Stepper<S extends Object> {
             @Override
             public List<String> leakedTags(Snapshot state) {
                 kernel.restore(state);
-                List<String> leaked = new ArrayList<>(abstraction.leakedTags());
-                // Try to reclaim the unused blocks, and add each block that cannot be reclaimed.
+                Set<String> leaked = new LinkedHashSet<>(abstraction.leakedTags());
                 kernel.reclaimTagStorage(leaked::add);
-                return leaked;
+                // A design's fields are compared with boot only once it has given its blocks back.
+                leaked.addAll(abstraction.leakedTags());
+                return List.copyOf(leaked);
             }
         };
     }

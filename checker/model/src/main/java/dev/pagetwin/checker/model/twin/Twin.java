@@ -52,6 +52,9 @@ public final class Twin {
     /** Runs a step with fewer checks, for long runs. */
     private final RunShortcuts quickChecker;
 
+    /** The design's own invariants that are false before the first step, which is then not to blame. */
+    private final List<String> brokenAtBoot;
+
     /** The specification's current state. */
     private Machine machine;
 
@@ -91,6 +94,17 @@ public final class Twin {
         this.impl = impl;
         this.fullChecker = new StepChecker(impl, compare, ruleOracle);
         this.quickChecker = new RunShortcuts(impl, compare, ruleOracle, fullChecker);
+        this.brokenAtBoot = brokenAtBoot(impl, machine);
+    }
+
+    private static List<String> brokenAtBoot(Implementation impl, Machine boot) {
+        try {
+            return impl.ownProperties().brokenInvariants(boot);
+        } catch (Throwable e) {
+            // A failure needs a step. This still throws for a limit of pagetwin.
+            CaughtExceptions.findRealFailure(e);
+            return List.of();
+        }
     }
 
     /**
@@ -293,7 +307,14 @@ public final class Twin {
     private void applyVerdict(JudgedStep verdict) {
         machine = verdict.outcome().machine();
         hasCopiedFromDesign |= verdict.differsFromReference();
-        divergence = verdict.divergence();
+        Divergence found = verdict.divergence();
+        if (found != null
+                && found.step() == 1
+                && !brokenAtBoot.isEmpty()
+                && found.broken().equals(brokenAtBoot)) {
+            found = Divergence.of(1, List.of(new Difference(StatePath.AT_BOOT, "true", "false")), brokenAtBoot);
+        }
+        divergence = found;
         // Some rules do not fail a step, but ask that a person reviews it. Pass their names on.
         ruleOracle.reportReviews(observer);
     }

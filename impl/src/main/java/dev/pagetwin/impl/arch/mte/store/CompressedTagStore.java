@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.arch.Scratch;
 import java.util.Arrays;
 
 /**
@@ -32,6 +33,8 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final long ABSENT = 0;
 
     private final int tagBytes;
+
+    @Scratch
     private final TagRuns codec;
 
     /** A slab for each size class that is smaller than the raw tags. */

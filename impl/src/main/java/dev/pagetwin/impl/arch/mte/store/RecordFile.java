@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.arch.Scratch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public class RecordFile implements Closeable {
     private final int tagBytes;
+
+    @Scratch
     private final ByteBuffer buffer;
     /** Null until the file is first used, and after {@link #close}. */
     private @Nullable FileChannel channel;

@@ -38,6 +38,6 @@ final class EntryOrder {
     private static long contentHash(@Nullable Object object, Object design) {
         return object instanceof Integer || object instanceof Long
                 ? ((Number) object).longValue()
-                : ObjectHash.deep(object, design);
+                : ObjectHash.exact(object, design).value();
     }
 }

@@ -188,7 +188,13 @@ final class ExactKryo extends Kryo {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);
-            return new FieldSerializer<>(this, type, config);
+            FieldSerializer<?> byFields = new FieldSerializer<>(this, type, config);
+            // A statistic would multiply the states. A buffer is still copied, since the copy needs one.
+            ReflectedClasses.fields(type).stream()
+                    .filter(field ->
+                            ReflectedClasses.isScratch(field) && field.getType().isPrimitive())
+                    .forEach(field -> byFields.removeField(field.getName()));
+            return byFields;
         }
         return refusingSerializer(type);
     }

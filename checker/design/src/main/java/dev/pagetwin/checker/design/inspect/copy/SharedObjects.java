@@ -47,7 +47,7 @@ final class SharedObjects {
             Kryo kryo, Object design, List<Field> fields, List<Object> services, List<Class<?>> classes) {
         List<Object> objectsAtBoot = new ArrayList<>();
         for (Field field : fields) {
-            ObjectGraph.walk(design, field, (_, object) -> objectsAtBoot.add(object));
+            ObjectGraph.walk(design, field, object -> objectsAtBoot.add(object));
         }
         SharedObjects result = new SharedObjects(kryo);
         result.share(design);
@@ -76,7 +76,7 @@ final class SharedObjects {
     /** Shares every object that the static fields of a class lead to. */
     private void shareStaticConstants(Class<?> type, Object design) {
         for (Field field : ReflectedClasses.staticFields(type)) {
-            ObjectGraph.walk(design, field, (_, constant) -> share(constant));
+            ObjectGraph.walk(design, field, constant -> share(constant));
         }
     }
 

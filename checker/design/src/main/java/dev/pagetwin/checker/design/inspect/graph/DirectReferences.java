@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.ref.Reference;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -60,6 +63,17 @@ public final class DirectReferences {
             case AtomicReference<?> reference -> visitor.accept(Label.VALUE, reference.get());
             case ThreadLocal<?> local -> visitor.accept(Label.VALUE, local.get());
             case ByteBuffer buffer when buffer.hasArray() -> visitor.accept(Label.ARRAY, buffer.array());
+            case ByteBuffer direct ->
+                visitor.accept(
+                        Label.ARRAY,
+                        bytesOf(MemorySegment.ofBuffer(direct.duplicate().clear())));
+            case MemorySegment segment -> visitor.accept(Label.ARRAY, bytesOf(segment));
+            case Reference<?> reference -> visitor.accept(Label.VALUE, reference.get());
+            case Map.Entry<?, ?> entry
+            when ReflectedClasses.isJdk(entry.getClass()) -> {
+                visitor.accept(Label.KEY, entry.getKey());
+                visitor.accept(Label.VALUE, entry.getValue());
+            }
             case Optional<?> optional -> visitor.accept(Label.VALUE, optional.orElse(null));
             default -> visitFields(object, ReflectedClasses.fields(object.getClass()), visitor);
         }
@@ -75,8 +89,12 @@ public final class DirectReferences {
         }
     }
 
-    private static void visitFields(Object object, List<Field> fields, BiConsumer<Label, @Nullable Object> visitor) {
-        fields.forEach(field -> visitor.accept(Label.ofField(field.getName()), ReflectedClasses.read(field, object)));
+    private static byte @Nullable [] bytesOf(MemorySegment segment) {
+        return segment.scope().isAlive() ? segment.toArray(ValueLayout.JAVA_BYTE) : null;
+    }
+
+    static void visitFields(Object object, List<Field> fields, BiConsumer<Label, @Nullable Object> visitor) {
+        fields.forEach(field -> visitor.accept(Label.ofField(field), ReflectedClasses.read(field, object)));
     }
 
     /**

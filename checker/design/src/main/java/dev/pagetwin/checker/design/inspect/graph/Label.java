@@ -1,28 +1,33 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
+import java.lang.reflect.Field;
+
 /**
  * Says how an object refers to another: as a container to its contents, or by a field. The name alone does not tell
  * which, since a field may be called {@code value} too.
- *
- * @param isContent whether the other object is a key, a value or an element of a container
  */
-public record Label(String name, boolean isContent) {
-    /** A key of a map. */
-    public static final Label KEY = new Label("key", /* isContent= */ true);
+public record Label(String name, boolean isContent, boolean isScratch) {
+    public static final Label KEY = ofContent("key");
 
     /** A value of a map, or the value in a wrapper such as an {@code Optional}. */
-    public static final Label VALUE = new Label("value", /* isContent= */ true);
+    public static final Label VALUE = ofContent("value");
 
-    /** An element of an array or a collection. */
-    public static final Label ELEMENT = new Label("element", /* isContent= */ true);
+    public static final Label ELEMENT = ofContent("element");
 
-    /** The array of a buffer. */
-    public static final Label ARRAY = ofField("array");
+    /** The bytes of a buffer or a memory segment. */
+    public static final Label ARRAY = ofPart("array");
 
-    /** The comparator of a sorted map or collection. */
-    public static final Label COMPARATOR = ofField("comparator");
+    public static final Label COMPARATOR = ofPart("comparator");
 
-    static Label ofField(String name) {
-        return new Label(name, /* isContent= */ false);
+    static Label ofField(Field field) {
+        return new Label(field.getName(), /* isContent= */ false, ReflectedClasses.isScratch(field));
+    }
+
+    private static Label ofContent(String name) {
+        return new Label(name, /* isContent= */ true, /* isScratch= */ false);
+    }
+
+    private static Label ofPart(String name) {
+        return new Label(name, /* isContent= */ false, /* isScratch= */ false);
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
 import dev.pagetwin.checker.design.guard.ClassOrigin;
+import dev.pagetwin.impl.arch.Scratch;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.AbstractCollection;
@@ -10,6 +11,7 @@ import java.util.AbstractSet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -63,16 +65,18 @@ public final class ReflectedClasses {
                 .toList();
     }
 
-    /**
-     * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
-     */
+    /** Whether the class inherits no state from the JDK, whose fields reflection cannot read. */
     public static boolean hasOnlyReadableFields(Class<?> type) {
-        // Find the nearest superclass from the JDK. Reflection cannot read its fields, so it must have no state.
-        Class<?> base = type;
-        while (base != null && !isJdk(base)) {
-            base = base.getSuperclass();
-        }
-        return base != null && STATELESS_BASES.contains(base);
+        return STATELESS_BASES.contains(jdkBase(type));
+    }
+
+    /** The class itself if it belongs to the JDK, or else its nearest superclass that does. */
+    public static Class<?> jdkBase(Class<?> type) {
+        return isJdk(type) ? type : jdkBase(Objects.requireNonNullElse(type.getSuperclass(), Object.class));
+    }
+
+    public static boolean isScratch(Field field) {
+        return field.isAnnotationPresent(Scratch.class);
     }
 
     /**

@@ -5,6 +5,8 @@ import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.BitSet;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * A correct sample design for dynamic tag storage, in which the RAM for tags is lent to programs. That RAM is divided
@@ -79,6 +81,15 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
             if (users[block] == 0) {
                 storage.releaseBlock(block);
             }
+        }
+    }
+
+    /** Answers for {@link #dirty} too, which outlives the pages but has only a bit for each block. */
+    @Override
+    public void leakedTags(Consumer<String> report) {
+        super.leakedTags(report);
+        if (IntStream.of(users).sum() > users.length) {
+            report.accept("more users of blocks than there are frames");
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.design.hooks;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.Scratch;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Machine;
@@ -45,45 +46,56 @@ public final class TrackingHooks extends MteSwapTags {
 
     private static final int NO_SHMEM_PAGE = -1;
 
-    // ---- the shadow copy
+    // ---- the shadow copy. Only the checks depend on it, and they bring it up to date, so it is all @Scratch
 
     /** The target of each PTE. All arrays and bit sets about PTEs are indexed by {@link #index}. */
+    @Scratch
     private int[] targets = {};
 
     /** The PTEs through which user space can read tags. */
+    @Scratch
     private final BitSet exposesTags = new BitSet();
 
     /** The address spaces that exist. */
+    @Scratch
     private final BitSet alive = new BitSet();
 
     /** The frames that are in use. */
+    @Scratch
     private final BitSet allocated = new BitSet();
 
     /** The slots whose page has left the swap cache. */
+    @Scratch
     private final BitSet onlyOnDevice = new BitSet();
 
     /** The slots that were read since their page left the swap cache. */
+    @Scratch
     private final BitSet readFromDevice = new BitSet();
 
     // ---- for the check that fork calls copyPte for each PTE of the child
 
     /** The address spaces that a fork is still filling. One that this step has created counts too, forked or not. */
+    @Scratch
     private final BitSet beingForked = new BitSet();
 
     /** The PTEs of a child for which fork owes no call of {@link #copyPte}: it has made the call, or needs none. */
+    @Scratch
     private final BitSet copied = new BitSet();
 
     // ---- for recognising the PTEs that reclaim may clear without calling a hook
 
     /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
+    @Scratch
     private final BitSet lazyFree = new BitSet();
 
     /** For each PTE, the file offset of the shmem page that it mapped after the previous step. */
+    @Scratch
     private int[] shmemOffsets = {};
 
     // ---- for recognising the calls of setPte that only unfold a contpte block
 
     /** For each PTE, its target before a hook changed it in this step, or {@link #NOTHING}. */
+    @Scratch
     private int[] oldTargets = {};
 
     // ---- address spaces

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds a short run after which a design's field is not as at boot, for the report of an INCONCLUSIVE check. */
+final class LeftoverRun {
+    /** The search has its own seed, so each front end shows the same run. It normally ends within its first runs. */
+    private static final long SEED = 0;
+
+    private static final long MAX_STEPS = 300_000;
+    private static final int STEPS_SHOWN = 40;
+
+    private LeftoverRun() {}
+
+    /**
+     * The steps, and how the fields differ after them. Empty if the search finds no such run.
+     *
+     * @param strict the design, with its leftovers reported as leaks
+     */
+    static List<String> describe(Design strict) {
+        RunSchedule schedule =
+                new RunSchedule(strict, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
+        RandomSearch.FailingRun found = new RandomSearch(schedule, BatchWorkers.threads(1))
+                .run(
+                        SEED,
+                        Limit.ofSteps(MAX_STEPS),
+                        Progress.NONE,
+                        run -> !leftovers(run.divergence()).isEmpty());
+        if (found == null) {
+            return List.of();
+        }
+        Counterexample shrunk = new RandomFailureShrinker(SEED, Stop.NEVER).shrink(strict, Compare.REFINEMENT, found);
+        List<Op> steps = shrunk.ops();
+        List<String> lines = new ArrayList<>(List.of("After these steps no page is left:"));
+        int omitted = Math.max(0, steps.size() - STEPS_SHOWN);
+        if (omitted > 0) {
+            lines.add("    ... " + Phrases.count(omitted, "step"));
+        }
+        steps.stream().skip(omitted).forEach(step -> lines.add("    " + OpText.brief(step)));
+        lines.add("But since boot, this has changed:");
+        leftovers(shrunk.divergence()).forEach(change -> lines.add("    " + change));
+        return lines;
+    }
+
+    private static List<String> leftovers(Divergence failure) {
+        return failure.differences().stream()
+                .filter(difference -> difference.place().isLeak())
+                .map(Difference::impl)
+                .toList();
+    }
+}
