@@ -6,6 +6,7 @@ import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.page.NibbleTags;
+import java.lang.foreign.Arena;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -892,6 +893,15 @@ public final class StoreDesigns {
                     }
                 });
             }
+        }
+    }
+
+    /** Opens an arena at each save, and never closes it. */
+    public static class OpensArenas extends Mapped {
+        @Override
+        boolean add(int slot, byte[] tags) {
+            Arena.ofConfined().allocate(tags.length);
+            return super.add(slot, tags);
         }
     }
 }

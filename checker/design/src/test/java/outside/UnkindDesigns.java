@@ -116,7 +116,7 @@ public final class UnkindDesigns {
 
     /** Correct: leaves a free to the next holder of the lock. */
     public static class DefersWhenBusy extends RefusesWhenBusy {
-        private final Set<Integer> deferred = new HashSet<>();
+        final Set<Integer> deferred = new HashSet<>();
 
         @Override
         boolean lockToFree(int slot) {
@@ -192,6 +192,13 @@ public final class UnkindDesigns {
     /** Correct: no other task knows a new lock. It also tries another lock first, and defers only at the second. */
     public static class TriesSeveralLocks extends DefersWhenBusy {
         private final ReentrantLock statistics = new ReentrantLock();
+
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            if (saved.keySet().stream().anyMatch(slot -> env().slotFree(slot) && !deferred.contains(slot))) {
+                report.accept("an entry of saved");
+            }
+        }
 
         @Override
         public void swapInvalidatePage(int slot) {

@@ -55,7 +55,7 @@ final class LeftoverRun {
             lines.add("    ... " + Phrases.count(omitted, "step"));
         }
         steps.stream().skip(omitted).forEach(step -> lines.add("    " + OpText.brief(step)));
-        lines.add("But since boot, this has changed:");
+        lines.add("But these fields are not known to be as at boot:");
         leftovers(shrunk.divergence()).forEach(change -> lines.add("    " + change));
         return lines;
     }

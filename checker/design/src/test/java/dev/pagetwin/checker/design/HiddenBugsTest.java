@@ -92,6 +92,14 @@ class HiddenBugsTest {
     }
 
     @Test
+    void nativeMemoryNeedsTheDesignsOwnCheck() throws Exception {
+        assertThat(design("OpensArenas").scope().untestedParts())
+                .singleElement()
+                .asString()
+                .contains("native memory");
+    }
+
+    @Test
     void anInvariantOfAPartIsNotDropped() throws Exception {
         assertThat(design("InvariantInPart").scope().untestedParts())
                 .singleElement()

@@ -115,7 +115,8 @@ class LineCoverageTest {
                 new FutureTask<>(() -> CompiledDesigns.run(worker, Compare.REFINEMENT, ALLOCATE));
         new Thread(task).start();
         assertThat(task.get()).isNull();
-        assertThat(driver.lineCoverage().notes()).startsWith("0 of 19 lines of the design ran");
+        // Only its constructors have run.
+        assertThat(driver.lineCoverage().notes()).startsWith("2 of 19 lines of the design ran");
 
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {

@@ -92,14 +92,11 @@ class RefinementOfDesignsTest {
         "OneBit, tiny-sync, NoLostTags",
         "IgnoresFailure, tiny-sync, NoLostTags",
         "UsesAfterFree, tiny-sync, NoLostTags",
-        "LeaksOnSomeCacheHits, tiny-sync, NoLeakedTagStorage",
         "FreesOddSlots, tiny-sync, NoLeakedTagStorage",
         "TwoInterfaces, tiny-sync, NoLeakedTagStorage",
         "NeverSaves, tiny-sync, FirstSaveSucceeds",
         "FlagFirst, tiny-sync, FlagAfterTags",
-        "LeaksAtZap, tiny-sync, NoLeakedTagStorage",
         "NeverFrees, tiny-sync, NoLeakedTagStorage",
-        "LeaksInList, tiny-sync, NoLeakedTagStorage",
         "Throws, tiny-sync, HooksReturn",
         "WithProperties, tiny-swap, AtMostOneRecord",
         "AddsAField, tiny-sync, ProgramReadsItsTags",
@@ -115,6 +112,15 @@ class RefinementOfDesignsTest {
         Counterexample read = Counterexamples.parse("found.cex", Counterexamples.print(found));
         assertThat(TargetReplay.of(read, design, read.compare()).divergence().broken())
                 .contains(promise);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LeaksOnSomeCacheHits, copies", "LeaksAtZap, byAddress", "LeaksInList, retired"})
+    @Tag("slow")
+    void aLeakBesideTheStoreIsNoPass(String name, String field) throws Exception {
+        Design design = design(name);
+        assertThat(search(design, "tiny-sync", Compare.REFINEMENT, 20_000)).isNull();
+        assertThat(design.scope().untestedParts()).singleElement().asString().startsWith("leaks in " + field);
     }
 
     @ParameterizedTest

@@ -26,6 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What is known of a design's class, and what the runs have found in its instances. All threads share it. */
 public final class Inspector {
+    /** The calls for memory that the garbage collector does not free. It stays when no field leads to it. */
+    private static final String NATIVE_ALLOCATIONS =
+            "(ofConfined|ofShared|global)\\(\\).*/Arena;|allocateMemory\\(J\\)J";
+
     final StaticStateCheck statics;
     final PropertyMethods always;
     final PropertyMethods sometimes;
@@ -68,6 +72,9 @@ public final class Inspector {
             faults.add(
                     "leaks in the superclass " + ReflectedClasses.jdkBase(type).getName()
                             + " cannot be seen; keep that in a field, or add a leakedTags");
+        }
+        if (bytecode.hooksMayCall(NATIVE_ALLOCATIONS) && !leakCheck.canReport()) {
+            faults.add("leaks of native memory cannot be seen; use Arena.ofAuto(), or count it in a leakedTags");
         }
         faults.addAll(always.neverCalledInPartsOf(sample));
         faults.addAll(sometimes.neverCalledInPartsOf(sample));
@@ -165,16 +172,16 @@ public final class Inspector {
     /** The two ways to answer for the {@link #fieldsWithLeftovers}. */
     public List<String> linesToAdd() {
         return """
-                If no hook depends on a field's earlier value, as with a statistic or a buffer, put this before it:
+                If those steps should have freed or undone that, it is a leak: fix the hook that misses it.
+                If the field is a statistic or a scratch buffer, put this before it:
                     @dev.pagetwin.impl.arch.Scratch
-                If it is a pool or a cache, add this to %1$s, and count the entries in the field itself:
+                If it is a pool or a cache, add this to %1$s, and count in the field itself:
                     @Override
                     public void leakedTags(java.util.function.Consumer<String> report) {
-                        int taken = ...;  // entries of %2$s that cannot be reused now
-                        int needed = ...; // entries that pages need: ask env().slotFree(slot) or env().pte(mm, va)
+                        int taken = ...;  // what %2$s holds and cannot reuse now
+                        int needed = ...; // what pages need: ask env().slotFree(slot) or env().pte(mm, va)
                         if (taken > needed) report.accept((taken - needed) + " entries of %2$s");
                     }
-                Otherwise it leaks.
                 """.formatted(type.getSimpleName(), String.join(", ", fieldsWithLeftovers))
                 .lines()
                 .toList();

@@ -69,6 +69,11 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return code.name + code.desc;
     }
 
+    /** Whether only the design's own code can call it. */
+    boolean isHelper() {
+        return (code.access & (Opcodes.ACC_PUBLIC | Opcodes.ACC_PROTECTED)) == 0 && !code.name.startsWith("<");
+    }
+
     boolean isProperty() {
         Set<String> marks = Set.of(Type.getDescriptor(Always.class), Type.getDescriptor(Sometimes.class));
         return code.visibleAnnotations != null

@@ -84,19 +84,25 @@ public final class LineCoverage {
             return;
         }
         testable.addAll(TestableMethods.find(design, code));
-        Set<String> queries = new HashSet<>(Set.of("leakedTags"));
-        for (DesignMethod method : code.methods()) {
-            if (method.isProperty()) {
-                queries.add(method.sourceName());
-            }
-        }
         for (DesignMethod method : code.methods()) {
             method.allCallees().forEach(callee -> calledSignatures.add(callee.signature()));
-            if (testable.contains(method) && !queries.contains(method.sourceName())) {
-                method.allCallees().forEach(callee -> calledByHooks.add(callee.signature()));
+        }
+        findCallsOfHooks();
+        code.classes().forEach(this::instrument);
+    }
+
+    private void findCallsOfHooks() {
+        // These are names, so that the lambdas within such a method are left out too.
+        Set<String> noHooks = new HashSet<>(Set.of("leakedTags"));
+        for (DesignMethod method : testable) {
+            boolean isDead = method.isHelper() && !calledSignatures.contains(method.signature());
+            if (method.isProperty() || isDead) {
+                noHooks.add(method.sourceName());
             }
         }
-        code.classes().forEach(this::instrument);
+        testable.stream()
+                .filter(method -> !noHooks.contains(method.sourceName()))
+                .forEach(method -> method.allCallees().forEach(callee -> calledByHooks.add(callee.signature())));
     }
 
     private void instrument(ReachableCode.ClassFile file) {

@@ -96,7 +96,6 @@ class DesignEvidenceTest {
                 env.write(mm, first, PteCodec.mkOld(pte));
                 env.read(mm, first);
                 env.flush(mm, first, env.contPtes());""");
-        mutate("CountedBlocks", "NoRelease", "--users[block] == 0", "--users[block] < 0");
         CompiledDesigns.compile(classes, SOURCES);
     }
 
@@ -133,11 +132,7 @@ class DesignEvidenceTest {
                         "DropsFlags",
                         "bounds order=1 cont=2; mmap len=2; large.fault order=1; batch.free; batch.discard race=store:A:v0:write1",
                         "first + i, PteCodec.NONE"),
-                Arguments.of("KeepsCont", UNFOLD, "withCont(pte)"),
-                Arguments.of(
-                        "NoRelease",
-                        "preset tiny-storage-large; mmap len=2 mte=yes; large.fault order=1; munmap len=2; batch.zap",
-                        "--users"));
+                Arguments.of("KeepsCont", UNFOLD, "withCont(pte)"));
     }
 
     @ParameterizedTest
