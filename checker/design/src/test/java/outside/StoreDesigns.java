@@ -474,8 +474,10 @@ public final class StoreDesigns {
         public void free(int head, int pages) {}
     }
 
-    /** Throws when its state is saved. */
+    /** Cannot be copied, and throws when its state is saved. */
     public static class SaveThrows extends TagDesigns.Plain {
+        final Map<Integer, Integer> uncopyable = Collections.synchronizedMap(new HashMap<>());
+
         @Override
         public boolean canSave() {
             return true;
@@ -902,6 +904,16 @@ public final class StoreDesigns {
         boolean add(int slot, byte[] tags) {
             Arena.ofConfined().allocate(tags.length);
             return super.add(slot, tags);
+        }
+    }
+
+    /** Describes its leak at length. */
+    public static class DescribesAtLength extends KeepsAfterZap {
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            if (saved.keySet().stream().anyMatch(env()::slotFree)) {
+                report.accept("an  entry\n".repeat(30));
+            }
         }
     }
 }

@@ -9,6 +9,8 @@ import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.impl.path.shared.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.RacingAccess;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,6 +150,27 @@ public final class Kernel extends KernelPaths {
     /** Replaces {@link #designState}. Call it before the first step. */
     public void setDesignState(DesignHooks state) {
         core.designState = state;
+    }
+
+    /** Surrounds the checker's calls of the design's {@code expectedTags} and {@code get}. */
+    public void watchQueries(QueryWatch ofTags, QueryWatch ofPtes) {
+        view.watchQueries(ofTags, ofPtes);
+    }
+
+    /** Whether no frame, swap slot or block of tag storage is in use. An offline frame is not. */
+    public boolean isEmpty() {
+        for (int frame = 0; frame < core.geometry.frames(); frame++) {
+            @PfnNo int pfn = Ids.pfn(frame);
+            if (!core.frames.isFree(pfn) && core.frames.lock(pfn) != FolioLock.OFFLINE) {
+                return false;
+            }
+        }
+        for (int slot = 0; slot < core.geometry.slots(); slot++) {
+            if (!core.swap.isFree(Ids.slot(slot))) {
+                return false;
+            }
+        }
+        return !core.storage.isAnyBlockTaken();
     }
 
     /** The kernel services that the design calls, such as reading and writing tags. */

@@ -342,27 +342,8 @@ public final class KernelView {
         k.tagAccess.buffers().reportLeaks(report);
     }
 
-    /** Whether no frame, swap slot or block of tag storage is in use. An offline frame is not. */
-    public boolean isEmpty() {
-        for (int frame = 0; frame < k.geometry.frames(); frame++) {
-            @PfnNo int pfn = Ids.pfn(frame);
-            if (!k.frames.isFree(pfn) && k.frames.lock(pfn) != FolioLock.OFFLINE) {
-                return false;
-            }
-        }
-        for (int slot = 0; slot < k.geometry.slots(); slot++) {
-            if (!k.swap.isFree(Ids.slot(slot))) {
-                return false;
-            }
-        }
-        return !k.storage.isAnyBlockTaken();
-    }
-
-    public void watchTagQueries(QueryWatch watch) {
-        tagWatch = watch;
-    }
-
-    public void watchPteQueries(QueryWatch watch) {
-        pteWatch = watch;
+    void watchQueries(QueryWatch ofTags, QueryWatch ofPtes) {
+        tagWatch = ofTags;
+        pteWatch = ofPtes;
     }
 }

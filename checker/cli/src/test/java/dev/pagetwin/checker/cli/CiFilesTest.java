@@ -40,7 +40,7 @@ class CiFilesTest {
     /** In a container, the home directory of Java is not that of the cache action. */
     @Test
     void mavenUsesTheRepositoryThatIsCached() throws IOException {
-        assertThat(read(".github/workflows/ci.yml")).contains("~/.m2/repository");
+        assertThat(read(".github/actions/java/action.yml")).contains("~/.m2/repository");
         assertThat(List.of(read(".ci/run"), read(".ci/nightly")))
                 .allMatch(script -> script.contains("-Duser.home=$HOME"));
     }

@@ -136,8 +136,9 @@ class DesignErrorsTest {
             })
     void everyCommandFailsWithTheLine(String members) throws IOException {
         compile(members);
-        assertEnds(explore(), ExitCode.FAIL, "Own.java:2", "HooksReturn");
-        assertEnds(command("replay", STEPS), ExitCode.FAIL, "Own.java:2", "HooksReturn");
+        String broken = members.startsWith("@Always") ? "breaks Exits" : "HooksReturn";
+        assertEnds(explore(), ExitCode.FAIL, "Own.java:2", broken);
+        assertEnds(command("replay", STEPS), ExitCode.FAIL, "Own.java:2", broken);
     }
 
     @ParameterizedTest
@@ -200,23 +201,12 @@ class DesignErrorsTest {
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "Own.java:2: the design is not deterministic");
     }
 
-    /**
-     * The system property stands for a source of luck that pagetwin does not know. It spares the larger machines of the
-     * leak workloads.
-     */
+    /** The system property stands for a source of luck that pagetwin does not know. */
     @Test
     void aStepThatFailsOnlyOnceIsNoPass() throws IOException {
-        compile(
-                hook(
-                        "hashCode(); if (env().geometry().vas() < 4 && System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
+        compile(hook("hashCode(); if (System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
         System.setProperty("own.unlucky", "");
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "does not repeat", "Own.java:2");
-    }
-
-    @Test
-    void anExceptionThatOnlyAWorkloadReachesIsNoPass() throws IOException {
-        compile(hook("assert slot < 32;"));
-        assertEnds(explore(), ExitCode.INCONCLUSIVE, "slots the design fails, Own.java:2");
     }
 
     @ParameterizedTest

@@ -101,11 +101,11 @@ class OneVerdictTest {
     @ParameterizedTest
     @CsvSource({
         "example.ByAddress, adi-zap-leaks-tags, FAIL",
-        "outside.StoreDesigns$ByProcessWithoutZap, adi-zap-leaks-tags, FAIL",
+        "outside.StoreDesigns$KeepsAfterZap, unuse-forgets-restore, FAIL",
         "outside.StoreDesigns$CheckedSlab, adi-zap-leaks-tags, PASS",
         "example.BySlot, unuse-forgets-restore, PASS",
         "outside.TagDesigns$NeverFrees, unuse-forgets-restore, FAIL",
-        "outside.TagDesigns$Pooled, unuse-forgets-restore, PASS",
+        "outside.StoreDesigns$ShuffledFreeList, unuse-forgets-restore, PASS",
         "example.FoldOnMap, set-keeps-cont, PASS",
         "example.CountedBlocks, tagstorage-v2-past-the-end, PASS",
         "outside.CacheDesigns$NeverCleansTags, tagstorage-v2-past-the-end, FAIL"
@@ -124,12 +124,12 @@ class OneVerdictTest {
     @Tag("slow")
     void leaksThatCannotBeJudgedAreInconclusiveInEachCommand() throws Exception {
         String design = "--design=outside.StoreDesigns$GroupsStay";
-        Path steps = Files.writeString(temp.resolve("map.steps"), "mmap\n");
+        Path steps = Files.writeString(temp.resolve("swap.steps"), CompiledDesigns.SWAP_OUT.replace("; ", "\n"));
         Path xml = temp.resolve("results.xml");
         for (CliRun run : List.of(
                 CliRun.of("check", design, "--preset=swap", "--steps=20000", "--junit-xml", xml),
                 CliRun.of("explore", design, "--preset=swap"),
-                CliRun.of("replay", design, "adi-zap-leaks-tags"),
+                CliRun.of("replay", design, "unuse-forgets-restore"),
                 CliRun.of("replay", design, steps, "--json"))) {
             assertThat(run.words()).contains(UNJUDGED);
             assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.INCONCLUSIVE);
@@ -143,7 +143,7 @@ class OneVerdictTest {
     @Test
     @Tag("slow")
     void leaksThatCannotBeJudgedFailAContract() throws Exception {
-        CliRun.committed(temp, "adi-zap-leaks-tags");
+        CliRun.committed(temp, "unuse-forgets-restore");
         assertThatThrownBy(contract("outside.StoreDesigns$GroupsStay")::fixedCounterexamplesPass)
                 .isInstanceOf(AssertionError.class)
                 .hasMessageStartingWith("INCONCLUSIVE")
@@ -154,7 +154,7 @@ class OneVerdictTest {
      * The exhaustive search is skipped if the states cannot be copied or are endless, but not for a bug of the design.
      */
     @ParameterizedTest
-    @CsvSource({"SaveThrows, INCONCLUSIVE", "Appends, FAIL"})
+    @CsvSource({"SaveThrows, INCONCLUSIVE", "Appends, INCONCLUSIVE", "KeepsAfterZap, FAIL"})
     @Tag("slow")
     void aBugDoesNotSkipTheExhaustiveSearch(String name, Verdict expected) throws Exception {
         assertThatThrownBy(contract("outside.StoreDesigns$" + name)::everyStateAgrees)

@@ -3,9 +3,10 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.SizeShrinker;
+import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -15,6 +16,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
@@ -43,11 +45,15 @@ final class LeftoverRun {
                         SEED,
                         Limit.ofSteps(MAX_STEPS),
                         Progress.NONE,
-                        run -> !leftovers(run.divergence()).isEmpty());
+                        failed -> !leftovers(failed.divergence()).isEmpty());
         if (found == null) {
             return List.of();
         }
-        Counterexample shrunk = new RandomFailureShrinker(SEED, Stop.NEVER).shrink(strict, Compare.REFINEMENT, found);
+        SizedRun run = new SizedRun(found.preset().bounds(), found.ops());
+        if (SizeShrinker.appliesTo(run.bounds(), run.ops().size())) {
+            run = shrinker(strict, run, found.divergence()).shrinkMachine();
+        }
+        Run shrunk = shrinker(strict, run, found.divergence()).minimiseSteps().run();
         List<Op> steps = shrunk.ops();
         List<String> lines = new ArrayList<>(List.of("After these steps no page is left:"));
         int omitted = Math.max(0, steps.size() - STEPS_SHOWN);
@@ -56,8 +62,12 @@ final class LeftoverRun {
         }
         steps.stream().skip(omitted).forEach(step -> lines.add("    " + OpText.brief(step)));
         lines.add("But these fields are not known to be as at boot:");
-        leftovers(shrunk.divergence()).forEach(change -> lines.add("    " + change));
+        leftovers(shrunk.failure()).forEach(change -> lines.add("    " + change));
         return lines;
+    }
+
+    private static SizeShrinker shrinker(Design strict, SizedRun run, Divergence failure) {
+        return new SizeShrinker(run, strict, Compare.REFINEMENT, FailureIdentity.of(failure), _ -> true, Stop.NEVER);
     }
 
     private static List<String> leftovers(Divergence failure) {

@@ -129,6 +129,14 @@ class HiddenBugsTest {
                 .doesNotContain("write of users");
     }
 
+    @Test
+    void anyDescriptionOfALeakFitsACounterexample() throws Exception {
+        Design design = design("DescribesAtLength");
+        Counterexample cex =
+                new RandomFailureShrinker(1, Stop.NEVER).shrink(design, Compare.REFINEMENT, search(design));
+        assertThat(FailureSentence.of(cex)).startsWith("saved tags leak: an entry an entry");
+    }
+
     /** Linux can age a PTE without a flush, so a TLB may hold an old one. */
     @Test
     void unfoldingOldPtesNeedsAFlushToo() throws Exception {

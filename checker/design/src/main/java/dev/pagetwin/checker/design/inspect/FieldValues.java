@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.design.DesignPresets;
@@ -77,14 +78,19 @@ public final class FieldValues {
         FieldValues values = new FieldValues(DesignSnapshots.copiedFields(instance));
         LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
         for (int round = 1; round <= ROUNDS; round++) {
-            swapOnePage(run);
+            try {
+                swapOnePage(run);
+            } catch (Unsupported _) {
+                // The search meets it too. Here it would only skip the search.
+                return null;
+            }
+            if (run.hasFailed()) {
+                // This throws if the failure does not repeat, since the search would then miss it.
+                run.replayFailure(design);
+                return null;
+            }
             values.add(instance);
-            if (run.hasFailed()
-                    || values.hashes.keySet().stream()
-                                    .mapToInt(values::count)
-                                    .max()
-                                    .orElse(0)
-                            < round) {
+            if (values.hashes.keySet().stream().mapToInt(values::count).max().orElse(0) < round) {
                 return null;
             }
         }

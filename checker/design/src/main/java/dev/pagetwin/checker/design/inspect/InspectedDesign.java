@@ -40,6 +40,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     private final DesignLocks locks;
     private final LeakRule leakRule;
+    private final @Nullable StaleTags staleTags;
     private final QueryWatch watch;
 
     /** Null unless a leftover counts as a leak, in the search for a run that shows one. */
@@ -63,6 +64,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         this.locks = new DesignLocks(design, inspector.userClasses);
         this.leakRule = new LeakRule(design, inspector.fields);
         this.watch = watch;
+        this.staleTags = inspector.canShowStaleTags && design instanceof ArchHooks store
+                ? new StaleTags(store, kernel.geometry(), watch)
+                : null;
         this.atBoot = failsOnLeftovers ? FieldSnapshot.take(design) : null;
     }
 
@@ -101,17 +105,23 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (builtInStore != null) {
             builtInStore.leakedTags(report);
         }
-        if (kernel.view().isEmpty()) {
-            judge(leakRule.leftovers(), report);
+        boolean isEmpty = kernel.isEmpty();
+        // Tags that are saved by slot are stale once swap is empty, which shows a leak at the step that causes it.
+        if (isEmpty
+                || staleTags != null
+                        && staleTags.areBySlot()
+                        && !kernel.tagAccess().buffers().mayNeedSavedTags()) {
+            List<Field> leftovers = leakRule.leftovers();
+            String leak = leftovers.size() == 1 ? findStaleTags(leftovers.getFirst()) : null;
+            if (leak != null) {
+                report.accept(leak);
+            } else if (isEmpty) {
+                record(leftovers, report);
+            }
         }
     }
 
-    private void judge(List<Field> leftovers, Consumer<String> report) {
-        String leak = leftovers.size() == 1 ? findStaleTags(leftovers.getFirst()) : null;
-        if (leak != null) {
-            report.accept(leak);
-            return;
-        }
+    private void record(List<Field> leftovers, Consumer<String> report) {
         leftovers.removeAll(inspector.fields.ownLeakCheck());
         for (Field leftover : leftovers) {
             if (atBoot == null) {
@@ -123,10 +133,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     private @Nullable String findStaleTags(Field leftover) {
-        boolean canBeShown = inspector.canShowStaleTags
-                && leakRule.wasEmptyAtBoot(leftover)
+        boolean canBeShown = leakRule.wasEmptyAtBoot(leftover)
                 && !inspector.fields.readByLeakCheck().contains(leftover);
-        return canBeShown && design instanceof ArchHooks store ? StaleTags.find(store, leftover, kernel) : null;
+        return canBeShown && staleTags != null ? staleTags.findIn(leftover) : null;
     }
 
     @Override

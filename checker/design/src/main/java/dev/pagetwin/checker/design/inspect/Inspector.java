@@ -91,12 +91,9 @@ public final class Inspector {
         QueryWatch watch = fields.state().isEmpty()
                 ? QueryWatch.NONE
                 : new FieldWatch(design, fields.state(), ModelSize.isLarge(bounds), this::refuse);
-        if (design instanceof ArchHooks) {
-            kernel.view().watchTagQueries(watch);
-        }
-        if (design instanceof PageTableHooks) {
-            kernel.view().watchPteQueries(watch);
-        }
+        kernel.watchQueries(
+                design instanceof ArchHooks ? watch : QueryWatch.NONE,
+                design instanceof PageTableHooks ? watch : QueryWatch.NONE);
         InspectedDesign inspected = new InspectedDesign(this, kernel, design, services, watch, failsOnLeftovers);
         kernel.setDesignState(inspected);
         kernel.tagAccess().buffers().findLostBuffersBy(inspected::hasLostAnyBuffer);

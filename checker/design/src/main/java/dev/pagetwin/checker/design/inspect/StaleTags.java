@@ -4,14 +4,16 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.QueryWatch;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,28 +35,42 @@ final class StaleTags {
     private static final int ENTRIES_NAMED = 4;
 
     private final ArchHooks design;
-    private final Kernel kernel;
-    private final List<String> entries = new ArrayList<>();
-    private boolean isPlainTable = true;
+    private final Geometry geometry;
+    private final QueryWatch watch;
 
-    private StaleTags(ArchHooks design, Kernel kernel) {
+    /** Such a design says "all zero" in place of "no tags", so only other tags show an entry. */
+    private final boolean hasTagsAtBoot;
+
+    private final List<String> entries = new ArrayList<>();
+    private boolean isPlainTable;
+
+    /** The design must have just booted. */
+    StaleTags(ArchHooks design, Geometry geometry, QueryWatch watch) {
         this.design = design;
-        this.kernel = kernel;
+        this.geometry = geometry;
+        this.watch = watch;
+        this.hasTagsAtBoot = ask(watch, () -> design.expectedTags(0, 0, 0, new byte[geometry.granules()]));
     }
 
     static boolean canBeShownIn(LineCoverage bytecode) {
         return bytecode.hooksMayCall(ALLOCATIONS) && !bytecode.hooksMayCall(WAYS_TO_SWEEP);
     }
 
+    boolean areBySlot() {
+        return !design.savesAtUnmap();
+    }
+
     /** Names the leaked entries, such as {@code saved[3], saved[7]}. Returns null if they may be no leak. */
-    static @Nullable String find(ArchHooks design, Field leftover, Kernel kernel) {
-        StaleTags tags = new StaleTags(design, kernel);
-        FieldPaths.walk(design, leftover, (path, object) -> tags.visit(path.text(), object, leftover));
-        if (!tags.isPlainTable || tags.entries.isEmpty() || !tags.wouldRestoreAny()) {
+    @Nullable
+    String findIn(Field leftover) {
+        entries.clear();
+        isPlainTable = true;
+        FieldPaths.walk(design, leftover, (path, object) -> visit(path.text(), object, leftover));
+        if (!isPlainTable || entries.isEmpty() || !wouldRestoreAny()) {
             return null;
         }
-        tags.entries.sort(FieldPaths.ORDER);
-        return Phrases.first(ENTRIES_NAMED, tags.entries);
+        entries.sort(FieldPaths.ORDER);
+        return Phrases.first(ENTRIES_NAMED, entries);
     }
 
     /** Returns whether the object is a table, whose entries must be visited too. */
@@ -93,24 +109,31 @@ final class StaleTags {
     }
 
     private boolean wouldRestoreAny() {
-        Geometry geometry = kernel.geometry();
-        if (!design.savesAtUnmap()) {
+        if (areBySlot()) {
             return IntStream.range(0, geometry.slots())
-                    .anyMatch(slot -> hasTags(out -> kernel.view().expectedTags(0, 0, slot, out)));
+                    .anyMatch(slot -> hasTags(out -> design.expectedTags(0, 0, slot, out)));
         }
         int vas = geometry.vas();
         return IntStream.range(0, geometry.mms() * vas)
-                        .anyMatch(pte -> hasTags(out -> kernel.view().expectedTags(pte / vas, pte % vas, 0, out)))
+                        .anyMatch(pte -> hasTags(out -> design.expectedTags(pte / vas, pte % vas, 0, out)))
                 || IntStream.range(0, geometry.offsets())
-                        .anyMatch(offset -> hasTags(out -> kernel.view().expectedFileTags(offset, 0, out)));
+                        .anyMatch(offset -> hasTags(out -> design.expectedFileTags(offset, 0, out)));
     }
 
     private boolean hasTags(Predicate<byte[]> query) {
-        byte[] tags = new byte[kernel.geometry().granules()];
+        byte[] tags = new byte[geometry.granules()];
+        return ask(watch, () -> query.test(tags)) && !(hasTagsAtBoot && Arrays.equals(tags, new byte[tags.length]));
+    }
+
+    private static boolean ask(QueryWatch watch, BooleanSupplier query) {
         try {
-            return query.test(tags) && !Arrays.equals(tags, new byte[tags.length]);
-        } catch (NullPointerException | IndexOutOfBoundsException | IllegalStateException _) {
-            // A design need not answer for a page that does not exist.
+            watch.before();
+            boolean hasTags = query.getAsBoolean();
+            watch.after("expectedTags");
+            return hasTags;
+        } catch (Throwable e) {
+            // A design need not answer for a page that does not exist. This still throws for a limit of pagetwin.
+            CaughtExceptions.findRealFailure(e);
             return false;
         }
     }

@@ -44,6 +44,8 @@ final class InvariantHarm {
     private static final Map<String, Kind> WRONG_READS =
             Map.of("ProgramReadsItsData", Kind.DATA, "ProgramReadsItsTags", Kind.TAGS);
 
+    private static final int MAX_LEAK_LENGTH = 81;
+
     private InvariantHarm() {}
 
     /** The harm of a violated invariant. Uses a template from {@link #AFTER_OWN_STORE} if one applies. */
@@ -51,7 +53,7 @@ final class InvariantHarm {
         String name = invariant.name();
         // Leaked tags and wrong reads have their own types of Harm, and need no template.
         if (name.equals(Harm.LeakedTags.PROPERTY)) {
-            return new Harm.LeakedTags(name, place.toString());
+            return new Harm.LeakedTags(name, fitted(place.toString()));
         }
         Kind wrongRead = WRONG_READS.get(name);
         // The place of a wrong read is a process and an address.
@@ -81,5 +83,14 @@ final class InvariantHarm {
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
                 && stores.hasAnyoneStoredPartOf(kinds, m.file().ghost().at(offset));
+    }
+
+    /** A design's description of a leak may be any text, and must fit on a line of a counterexample. */
+    private static String fitted(String leak) {
+        String line = leak.replaceAll("[^!-~]+", " ").strip();
+        if (line.length() > MAX_LEAK_LENGTH) {
+            return line.substring(0, MAX_LEAK_LENGTH - 3) + "...";
+        }
+        return line.isEmpty() ? "something" : line;
     }
 }
