@@ -7,9 +7,9 @@ import java.util.List;
 
 /**
  * The check of {@link TlbMonitors#AGED_PTE_IS_FLUSHED}. To <em>age</em> a PTE is to clear its access flag, which turns
- * it from <em>young</em> to <em>old</em>. An access that hits the TLB does not set the flag again, so an aged PTE must
- * be flushed. The model ages PTEs only in {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}, and on
- * arm64 all three flush.
+ * it from <em>young</em> to <em>old</em>. An access that hits the TLB does not set the flag again. The model ages PTEs
+ * only in {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}, which flush on arm64. With MGLRU,
+ * {@code folio_referenced} does not: Linux then accepts that a page in use may look idle.
  *
  * <p>A <em>contpte block</em> is an aligned group of {@code contPtes} PTEs that a TLB may hold as one entry. Its PTEs
  * share the flag, so a flush of any of them is enough.

@@ -136,7 +136,10 @@ public record Folio(
         return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, /* ksm= */ true);
     }
 
-    /** This migration destination, with the flags and swap slot of its source ({@code folio_migrate_flags}). */
+    /**
+     * This migration destination, with the swap slot ({@code folio_migrate_mapping}) and the flags (that function and
+     * {@code folio_migrate_flags}) of its source.
+     */
     public Folio inPlaceOf(Folio source) {
         return new Folio(order, lock, to, source.dirty, writeback, source.slot, source.lazyFree, source.ksm);
     }

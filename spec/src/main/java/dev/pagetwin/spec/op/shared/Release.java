@@ -66,8 +66,8 @@ public final class Release {
     }
 
     /**
-     * {@code delete_from_swap_cache}: takes the folio out of the swap cache, if it is there. The folio becomes dirty,
-     * because it no longer has a copy in swap.
+     * Takes the folio out of the swap cache, if it is there ({@code delete_from_swap_cache}). Then dirties it, as
+     * {@code folio_free_swap} does after that call, because it no longer has a copy in swap.
      */
     public static Machine deleteFromSwapCache(Machine m, Pfn page) {
         Folio folio = m.folio(page);

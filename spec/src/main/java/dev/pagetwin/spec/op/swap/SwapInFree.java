@@ -22,8 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The last two steps of a swap fault that also frees the swap slot ({@code should_try_to_free_swap}), as Linux does
- * when swap is nearly full. {@link Slot} frees the slot, and then {@link SetPte} maps the page. Between the two,
- * Linux still has the old swap entry in the page table, but another task may already reuse its slot.
+ * when swap is over half full, for mlocked memory, or for a write by the only user. {@link Slot} frees the slot, and
+ * then {@link SetPte} maps the page. That is the order of 6.12; 7.3 maps first. Between the two, Linux still has the
+ * old swap entry in the page table, but another task may already reuse its slot.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, and otherwise
  * the reason to reject it. {@code step} returns the result and the next state. A process's {@code call} is the fault in
