@@ -14,12 +14,17 @@ final class HttpResponses {
     private HttpResponses() {}
 
     static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+        if (exchange.getRequestMethod().equals("HEAD")) {
+            // The JDK's server logs a warning if the answer to HEAD has a length.
+            sendHeaders(exchange, status, type, /* length= */ -1);
+            return;
+        }
         byte[] bytes = body.getBytes(UTF_8);
         sendHeaders(exchange, status, type, bytes.length);
         exchange.getResponseBody().write(bytes);
     }
 
-    /** @param length in bytes, or 0 if it is not known yet */
+    /** @param length in bytes, 0 if it is not known yet, or -1 for no body */
     static void sendHeaders(HttpExchange exchange, int status, String type, int length) throws IOException {
         Headers headers = exchange.getResponseHeaders();
         headers.set("Content-Type", type + "; charset=utf-8");

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.cli.serve;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -106,6 +108,19 @@ class StepServerTest {
     @Test
     void refusesAnotherMethod() throws IOException {
         assertThat(answer("POST", address.getPath(), "localhost")).startsWith("HTTP/1.1 405");
+    }
+
+    @Test
+    void refusesHeadWithoutAWarning() throws IOException {
+        Logger logger = Logger.getLogger("com.sun.net.httpserver");
+        List<String> logged = new CopyOnWriteArrayList<>();
+        logger.setFilter(entry -> logged.add(entry.getMessage()));
+        try {
+            assertThat(answer("HEAD", address.getPath(), "localhost")).startsWith("HTTP/1.1 405");
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(logged).isEmpty();
     }
 
     @Test
