@@ -152,7 +152,15 @@ public final class SourceCoverage {
     public boolean runWithoutCoverage(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
+        Set<Integer> passedBefore = Set.copyOf(hitInPassingRuns);
+        BitSet thisRunBefore = (BitSet) hitInThisRun.get().clone();
+        Map<FeatureTest, Set<Boolean>> featuresBefore = Map.copyOf(featureTests);
+        featureTests.clear();
         boolean result = trial.getAsBoolean();
+        featureTests.clear();
+        featureTests.putAll(featuresBefore);
+        hitInThisRun.set(thisRunBefore);
+        hitInPassingRuns.retainAll(passedBefore);
         probesHit.retainAll(before);
         substitutions.retainAll(substitutedBefore);
         return result;

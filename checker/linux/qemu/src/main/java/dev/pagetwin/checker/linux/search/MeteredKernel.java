@@ -135,8 +135,7 @@ public final class MeteredKernel {
      */
     public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
         int callNumber = prefix.calls().size() + 1;
-        Outcome afterPrefix =
-                earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().runEarlierThenPauseAfter(earlier, prefix);
+        Outcome afterPrefix = earlier == null ? enter(prefix) : enterAfter(earlier, prefix);
         if (!afterPrefix.isPaused()) {
             return observed(afterPrefix, whole, callNumber, /* countersBefore= */ Map.of());
         }
@@ -158,6 +157,16 @@ public final class MeteredKernel {
         // Go back to the snapshot, so that reading the counters cannot affect the call.
         runner.vm().restore();
         return observed(resume(prefix, whole), whole, callNumber, countersBefore);
+    }
+
+    private Outcome enterAfter(Program earlier, Program prefix) {
+        Outcome outcome = forgetPrefixAndGetRunner().runEarlierThenPauseAfter(earlier, prefix);
+        // The runner counts the earlier program, which may have kept the prefix from running.
+        if (outcome.program().equals(prefix)) {
+            instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
+            countAndReport(outcome);
+        }
+        return outcome;
     }
 
     private static Observed observed(Outcome outcome, Program whole, int callNumber, Map<String, Long> countersBefore) {

@@ -54,19 +54,20 @@ final class ParentCheck {
                 : List.of("if (!in_child(1)) {", "\tcounter(\"" + file + "\", \"\");", report, "}");
     }
 
-    /**
-     * Returns the text to look for in the kernel's log. This is the start of the failure's subject, cut before the
-     * first character that the kernel has not printed or that would need quoting in C.
-     */
+    /** The longest piece of the failure's subject that the kernel has printed, and that needs no quoting in C. */
     private static String logText(Failure failure) {
-        String printed = failure.subject();
-        // A report's message is the kernel's own headline. pagetwin may have appended words to the subject, so shorten
-        // the subject until the message contains it.
-        while (failure.kind() == Failure.Kind.REPORT && !failure.message().contains(printed)) {
-            printed = printed.substring(0, printed.length() - 1);
+        // A report's message is the kernel's own headline. Its subject may have words that pagetwin has put in.
+        String printed = failure.kind() == Failure.Kind.REPORT ? failure.message() : failure.subject();
+        String longest = "";
+        for (String part : failure.subject().split("[^\\w :.-]")) {
+            for (int start = 0; start < part.length(); start++) {
+                int end = start + longest.length() + 1;
+                while (end <= part.length() && printed.contains(part.substring(start, end))) {
+                    longest = part.substring(start, end++);
+                }
+            }
         }
-        String text = printed.replaceFirst("[^\\w :.-].*", "");
-        return text.isEmpty() ? "Call trace" : text;
+        return longest.isBlank() ? "Call trace" : longest.strip();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.host.SetupException;
@@ -14,6 +15,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Needs("aarch64-linux-gnu-gcc")
 class KernelCallGraphTest {
+    @Test
+    void findsASystemCallByItsRelocation(@TempDir Path tree) throws IOException {
+        String source = """
+                void call(void) {} // call
+                void *const sys_call_table[4] = {0};
+                const long rela[] = {(long)&sys_call_table[2], 1027, (long)call};
+                """;
+        ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", source), "mm/a.c").withImage();
+
+        KernelCallGraph.Node call = KernelCallGraph.of(kernel.build(), kernel.tools())
+                .at(kernel.ran("call").nextSetBit(0))
+                .orElseThrow();
+
+        assertThat(call.systemCalls).containsExactly(2);
+        assertThat(call.addressTaken).isFalse();
+    }
+
     @Test
     void reportsSymbolsThatCannotBeRead(@TempDir Path tree) throws IOException {
         ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", "void entry(void) {}\n"), "mm/a.c");

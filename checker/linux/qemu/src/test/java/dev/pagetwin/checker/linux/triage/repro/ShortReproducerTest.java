@@ -180,6 +180,29 @@ class ShortReproducerTest {
         assertThat(of(cex("setup; mmap", title)).source()).contains(code, "in_child(");
     }
 
+    @Test
+    void aParentLooksForMoreThanTheWordsBeforeATasksName() throws NoShortReproducer {
+        Failure report = new Failure(
+                Failure.Kind.REPORT,
+                "WARNING: a task still has locks held!",
+                0,
+                "WARNING: init/47 still has locks held!",
+                "",
+                null,
+                0);
+        KernelCex cex = new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap"), report));
+
+        assertThat(of(cex).source()).contains("logged(\"still has locks held\")");
+    }
+
+    @Test
+    void aLeakKeepsItsIdentityOnAnotherPageSize() {
+        Failure leak = Failure.parseTitle(Failure.Source.LEAK, "leaked swap slots");
+
+        assertThat(leak.withLeakCounterFromSubject(4096).sameAs(leak.withLeakCounterFromSubject(16384)))
+                .isTrue();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "stall in f, 1..1, true",

@@ -22,6 +22,7 @@ import java.util.TreeMap;
  * calls, or if another function computes it.
  */
 public final class KernelCallGraph {
+    private static final long R_AARCH64_RELATIVE = 1027;
 
     /**
      * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins. An
@@ -113,15 +114,30 @@ public final class KernelCallGraph {
             if (target == null) {
                 continue;
             }
+            long pointer = addressOfPointer(image, offset);
             // The last symbol at or before the pointer names the variable or table that contains the pointer.
-            Map.Entry<Long, ElfSymbol> container = symbols.floorEntry(imageStart + offset);
+            Map.Entry<Long, ElfSymbol> container = symbols.floorEntry(pointer);
             if (container != null && container.getValue().name().equals("sys_call_table")) {
-                int offsetInTable = (int) (imageStart + offset - container.getKey());
+                int offsetInTable = (int) (pointer - container.getKey());
                 target.systemCalls.add(offsetInTable / Long.BYTES);
             } else {
                 target.addressTaken = true;
             }
         }
+    }
+
+    /**
+     * The address of the pointer whose value is at an offset of the Image. A relocatable Image has that value only as
+     * the addend of an {@code Elf64_Rela}, which follows the pointer's address and the type of the relocation.
+     */
+    private long addressOfPointer(ByteBuffer image, int offset) {
+        if (offset >= 2 * Long.BYTES && image.getLong(offset - Long.BYTES) == R_AARCH64_RELATIVE) {
+            long relocated = image.getLong(offset - 2 * Long.BYTES);
+            if (imageStart <= relocated && relocated < imageStart + image.limit()) {
+                return relocated;
+            }
+        }
+        return imageStart + offset;
     }
 
     /** Notes what a function calls, and which addresses it computes. */
