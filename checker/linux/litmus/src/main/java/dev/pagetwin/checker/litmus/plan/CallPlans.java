@@ -164,7 +164,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MREMAP ->
                 sequence(
                         call.get(Arg.TO) == call.va() ? DO_NOTHING : KsmPlans.unmerge(range, sizes),
-                        MremapPlans.mremap(call, range));
+                        MremapPlans.mremap(call, range),
+                        populating.populateGrownPart());
             // Lock the VMAs up to the first hole, and then fault their pages in if the call asks for that.
             case MLOCK ->
                 sequence(
@@ -195,9 +196,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
 
     /** Changes the protection up to the first hole, and then faults in the mlocked pages that became writable. */
     private static Plan mprotect(Call call, PageRange range, PopulatePlans populating) {
-        Plan changeProtection = range.forPagesBeforeFirstHole(
-                part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE)));
-        return populating.mprotectThenPopulateLocked(changeProtection);
+        return range.forPagesBeforeFirstHole(part -> populating.mprotectThenPopulateLocked(
+                part, VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
     }
 
     /** The plans of the calls that populate, reclaim, migrate or merge pages. */

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.Pfn;
@@ -69,6 +71,11 @@ public interface KernelChoices {
      */
     default boolean mayHaveHadThreeProcesses(Machine m, Pfn head) {
         return m.bounds().mms() > 2;
+    }
+
+    /** The values that {@code VM_LOCKONFAULT} may have in a locked VMA. Without a history, both. */
+    default List<Boolean> lockOnFaultValues(Machine m, MmId mm, Va va) {
+        return List.of(true, false);
     }
 
     /**

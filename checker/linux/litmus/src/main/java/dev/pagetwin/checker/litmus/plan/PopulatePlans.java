@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEachIn;
 import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
@@ -24,8 +27,8 @@ import java.util.List;
 
 /**
  * Builds the {@link Plan}s of the calls that fault pages in without accessing them: {@code MADV_POPULATE_READ} and
- * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock and mprotect, and {@code MADV_SOFT_OFFLINE}. A plan
- * says which operations of the specification (the model) a call of a litmus test runs.
+ * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock, mprotect and mremap, and
+ * {@code MADV_SOFT_OFFLINE}.
  *
  * <p>{@code faults.thenAccess(access, onSignal)} takes page faults until the PTE permits the access, and then runs
  * {@code access}. If the access raises a signal instead, {@code onSignal} gets the signal's name and says what to do.
@@ -57,33 +60,61 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
      * @param onFailure runs for a page that cannot be faulted in
      */
     Plan populateIfAsked(Plan onFailure) {
-        Plan populate = range.forEachPage(va -> withState(m -> {
-            Vma vma = m.mm(range.mm()).vmas().get(va);
-            boolean write = vma != null && vma.prot().writable() && !vma.shared();
-            return faults(va, write).thenAccess(write ? touchForWrite(va) : DO_NOTHING, _ -> onFailure);
-        }));
+        Plan populate = range.forEachPage(va -> mmPopulate(va, onFailure, /* afterFailedAllocation= */ DO_NOTHING));
         return call.has(Arg.POPULATE) ? populate : DO_NOTHING;
     }
 
-    /**
-     * Runs an mprotect. If that makes a locked private VMA writable, Linux then breaks COW there with write faults,
-     * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so the plan explores
-     * both possibilities.
-     */
-    Plan mprotectThenPopulateLocked(Plan mprotect) {
-        // Capture the states before and after the mprotect, to find the pages that it has made writable.
-        return withState(before -> sequence(mprotect, withState(after -> populateNewlyWritable(before, after))));
+    private Plan mmPopulate(Va va, Plan onSignal, Plan afterFailedAllocation) {
+        return withState(m -> {
+            Vma vma = m.mm(range.mm()).vmas().get(va);
+            boolean write = vma != null && vma.prot().writable() && !vma.shared();
+            return new FaultPlans(range.mm(), va, write, sizes, afterFailedAllocation)
+                    .thenAccess(write ? touchForWrite(va) : DO_NOTHING, _ -> onSignal);
+        });
     }
 
-    /** Either does nothing, or write-faults the locked private pages that an mprotect has made writable. */
-    private Plan populateNewlyWritable(Machine before, Machine after) {
-        List<Va> pages = range.pages().stream()
-                .filter(va -> isLockedPrivate(before, va) && !isWritable(before, va))
-                .filter(va -> isLockedPrivate(after, va) && isWritable(after, va))
-                .toList();
-        Plan populate =
-                forEach(_ -> pages, va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), _ -> DO_NOTHING));
-        return pages.isEmpty() ? DO_NOTHING : either(DO_NOTHING, populate);
+    /** Populates the pages that an mremap has added to a locked VMA. */
+    Plan populateGrownPart() {
+        int added = call.destination().len() - range.len();
+        if (added <= 0) {
+            return DO_NOTHING;
+        }
+        PageRange grown = new PageRange(range.mm(), Va.of(call.get(Arg.TO) + range.len()), added);
+        return grown.forEachVma((vma, part) -> vma.locked() ? populateUnlessOnFault(part.pages()) : DO_NOTHING);
+    }
+
+    /** Runs an mprotect of {@code part}, and then breaks COW in the locked private VMAs that it has made writable. */
+    Plan mprotectThenPopulateLocked(PageRange part, Plan mprotect) {
+        return withState(before -> {
+            List<Va> readOnly = part.pages().stream()
+                    .filter(va -> isLockedPrivate(before, va) && !isWritable(before, va))
+                    .toList();
+            Plan populate = withState(after -> populateUnlessOnFault(readOnly.stream()
+                    .filter(va -> isLockedPrivate(after, va) && isWritable(after, va))
+                    .toList()));
+            return sequence(mprotect, populate);
+        });
+    }
+
+    /** {@code populate_vma_page_range} of locked pages. It gives up at a failed allocation, and the call succeeds. */
+    private Plan populateUnlessOnFault(List<Va> pages) {
+        return withStateAndKernel((m, kernel) -> {
+            List<Va> surely = new ArrayList<>();
+            List<Va> possibly = new ArrayList<>();
+            for (Va va : pages) {
+                List<Boolean> onFault = kernel.lockOnFaultValues(m, range.mm(), va);
+                if (onFault.contains(false)) {
+                    possibly.add(va);
+                }
+                if (!onFault.contains(true)) {
+                    surely.add(va);
+                }
+            }
+            return either(Stream.of(surely, possibly)
+                    .distinct()
+                    .map(chosen -> forEachIn(chosen, va -> mmPopulate(va, DO_NOTHING, endCallWith(0))))
+                    .toArray(Plan[]::new));
+        });
     }
 
     /** Whether the address is in a private, mlocked VMA. */

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -32,6 +34,7 @@ final class CaseKernelChoices implements KernelChoices {
 
     private final ReleaseChoice release;
     private final FolioHistory history = new FolioHistory();
+    private final MlockHistory mlocks = new MlockHistory();
 
     /** The index of the option that {@link #hiddenChoice} has picked for each key, during the current call. */
     private final Map<Object, Integer> pickedOptions = new HashMap<>();
@@ -102,6 +105,15 @@ final class CaseKernelChoices implements KernelChoices {
     /** Takes note of the state after an operation. */
     void afterStep(Machine m) {
         history.afterStep(m);
+    }
+
+    MlockHistory mlocks() {
+        return mlocks;
+    }
+
+    @Override
+    public List<Boolean> lockOnFaultValues(Machine m, MmId mm, Va va) {
+        return List.of(mlocks.isLockedOnFault(m, mm, va));
     }
 
     @Override

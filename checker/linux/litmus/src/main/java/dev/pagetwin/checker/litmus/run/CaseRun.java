@@ -196,6 +196,7 @@ final class CaseRun {
                     models.machine(),
                     recorder.outcome(),
                     release(),
+                    kernelChoices.mlocks().key(),
                     recorder.hasInjectedFailure(),
                     Set.copyOf(limits.met()));
             if (decisions.recordAndCheckIfSeen(state)) {

@@ -65,7 +65,7 @@ final class CaseRunRecorder {
         this.kernelChoices = kernelChoices;
         this.settings = settings;
         this.limits = limits;
-        this.limitDetector = new LimitDetector(settings, limits);
+        this.limitDetector = new LimitDetector(settings, limits, kernelChoices.mlocks());
         for (int call = 0; call < calls.size(); call++) {
             Set<String> askedFacts = testCase.facts().factNamesOfCall(call, calls.get(call));
             factsByCall.add(
@@ -109,6 +109,7 @@ final class CaseRunRecorder {
     void afterOperation(int callIndex, Op op, Machine before) throws UnsupportedByModel {
         Machine after = models.machine();
         kernelChoices.afterStep(after);
+        kernelChoices.mlocks().afterStep(calls.get(callIndex), op, before, after);
         dirtyBits.afterStep(op, before, after);
         boolean hasSucceeded = models.twin().result().equals(Result.OK);
         if (hasSucceeded) {

@@ -20,12 +20,13 @@ final class LimitDetector {
     private final ReachedLimits limits;
 
     /** Tracks the adjacent VMAs that Linux may not have merged. */
-    private final VmaOrigins vmaOrigins = new VmaOrigins();
+    private final VmaOrigins vmaOrigins;
 
     /** Tracks the size of the folio for which each swap slot was allocated. */
     private final SlotOrigins slotOrigins = new SlotOrigins();
 
-    LimitDetector(GuestSettings settings, ReachedLimits limits) {
+    LimitDetector(GuestSettings settings, ReachedLimits limits, MlockHistory mlocks) {
+        this.vmaOrigins = new VmaOrigins(mlocks);
         this.settings = settings;
         this.limits = limits;
     }

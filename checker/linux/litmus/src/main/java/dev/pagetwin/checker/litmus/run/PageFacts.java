@@ -2,7 +2,6 @@ package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.Allocation;
-import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.swap.Willneed;
@@ -13,7 +12,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.Vma;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,18 +61,14 @@ final class PageFacts {
     /** The implementation's PTEs as 64-bit words. The key is the process and the address, separated by a space. */
     private final Map<String, Long> encodedPtes;
 
-    /** Whether any process has a locked VMA. The flags {@code mlocked} and {@code unevictable} are then unknown. */
-    private final boolean hasLockedVma;
-    /** Says which release of Linux the run imitates. */
-    private final KernelChoices kernelChoices;
+    private final CaseKernelChoices kernelChoices;
 
-    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, KernelChoices kernelChoices) {
+    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, CaseKernelChoices kernelChoices) {
         this.kernelChoices = kernelChoices;
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
         this.encodedPtes = run.twin().implementation().rawPtesByAddress(m);
-        this.hasLockedVma = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 
     /** The facts of one page, by name. */
@@ -214,10 +208,9 @@ final class PageFacts {
         if (!isPrivate || m.mappings(page) > 0) {
             facts.put("anon", yesOrNo(isPrivate));
         }
-        if (!hasLockedVma) {
-            facts.put("mlocked", RunOutcome.NO);
-            facts.put("unevictable", RunOutcome.NO);
-        }
+        String mlocked = kernelChoices.mlocks().mlockedFact(m, page);
+        facts.put("mlocked", mlocked);
+        facts.put("unevictable", mlocked);
     }
 
     private static boolean hasBit(long word, int bit) {

@@ -48,6 +48,12 @@ final class VmaOrigins {
     /** The number of the {@code anon_vma} that was created last. */
     private int lastAnonVma;
 
+    private final MlockHistory mlocks;
+
+    VmaOrigins(MlockHistory mlocks) {
+        this.mlocks = mlocks;
+    }
+
     /** Updates the origins after an operation that has succeeded. */
     void afterStep(Op op, Machine before) throws UnsupportedByModel {
         switch (op) {
@@ -91,7 +97,8 @@ final class VmaOrigins {
         Vma vma = anonymousVmaAt(m, mm, va);
         return vma != null
                 && Objects.equals(vma, anonymousVmaAt(m, mm, va - 1))
-                && !Objects.equals(origin(mm, va), origin(mm, va - 1));
+                && (!Objects.equals(origin(mm, va), origin(mm, va - 1))
+                        || mlocks.isLockedOnFault(m, mm, Va.of(va)) != mlocks.isLockedOnFault(m, mm, Va.of(va - 1)));
     }
 
     /** A new VMA takes the origin of its left or right neighbour if it can, and otherwise gets a new origin. */

@@ -80,7 +80,6 @@ class CaseRunnerTest {
             mmap len=3; store; store va=2; pin; migrate len=3 node=1; a: observe va=2 | node | 0
             mmap len=3; store len=3; pin; migrate len=3 node=1; a: observe va=2 | node | 1
             mmap len=2; store len=2 data=1; ksm len=2; mremap to=2; a: observe va=2 | mapcount | 1
-            mmap prot=ro; mlock; mprotect; a: observe | present | no yes
             setup order=2 swap=loop; mmap len=4; store len=4 data=1; madvise.pageout len=4; munmap va=3; load; a: observe | order | 2
             setup order=2; mmap len=4; store len=4 data=1; split; madvise.pageout len=4; load; a: observe | order | 0 2
             setup order=cont; mmap len=cont; madvise.hugepage len=cont; store data=1; a: observe | order | 4
@@ -157,6 +156,44 @@ class CaseRunnerTest {
             """)
     @Tag("slow")
     void givesEveryValueOfAFact(String lines, String fact, String values) {
+        assertValues(lines, fact, values);
+    }
+
+    /** Each known value is that of Linux 6.12. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap; mlock populate=yes; mremap grow=1; a: observe va=1 | present | yes
+            mmap; mlock; mremap grow=1; a: observe va=1 | present | no
+            mmap; mlock populate=yes; mremap to=2 grow=1; a: observe va=3 | mlocked | yes
+            mmap; mlock populate=yes; mlock; mremap to=2; mremap va=2 to=2 grow=1; a: observe va=3 | present | no
+            mmap; mlock; mlock populate=yes; mremap to=2; mremap va=2 to=2 grow=1; a: observe va=3 | present | yes
+            mmap prot=ro; mlock populate=yes; mremap grow=1; a: observe va=1 | zero | yes
+            mmap prot=none; mlock populate=yes; mremap grow=1; a: observe va=1 | present | no
+            mmap map=shared; mlock populate=yes; mremap grow=1; a: observe va=1 | present | yes
+            mmap; mlock populate=yes; munlock; mremap grow=1; a: observe va=1 | present | no
+            mmap prot=none; mlock populate=yes; mprotect; a: observe | present | yes
+            mmap prot=none; mlock; mprotect; a: observe | present | no
+            mmap prot=none; mlock populate=yes; mprotect prot=ro; a: observe | present | no
+            mmap prot=none map=shared; mlock populate=yes; mprotect; a: observe | present | no
+            mmap len=2 prot=ro; mlock; mlock va=1 populate=yes; mprotect len=2; a: observe len=2 | write | no,yes
+            mmap; store data=1; mlock populate=yes; a: observe | mlocked | yes
+            mmap; mlock; store data=1; a: observe | unevictable | yes
+            mmap; store data=1; mlock; mprotect prot=none; a: observe | mlocked | yes
+            mmap; store data=1; mlock; migrate node=1; a: observe | mlocked | yes
+            mmap; store data=1; mlock; fork child=B; a: observe mm=B | mlocked | yes
+            mmap; store data=1; mlock; fork child=B; store data=2; a: observe mm=B | mlocked | no
+            mmap; store data=1; mlock; fork child=B; store data=2; a: observe | mlocked | yes
+            mmap len=2; store len=2 data=1; mlock len=2; munlock; a: observe len=2 | mlocked | no,yes
+            mmap map=shared; mmap va=1 map=shared; store data=1; mlock va=1 populate=yes; a: observe | mlocked | yes
+            mmap map=shared; mmap va=1 map=shared; store data=1; pin va=1; migrate va=1 node=1; a: observe va=1 | sw-dirty | yes
+            TAGGED; madvise.pageout; mlock; load; a: observe | mlocked | unknown
+            BLOCK; mlock len=16; a: observe | mlocked | unknown
+            """)
+    void locksAndPinsActAsOnLinux(String lines, String fact, String values) {
+        assertValues(lines, fact, values);
+    }
+
+    private static void assertValues(String lines, String fact, String values) {
         CaseResult result = run(lines + "; show a:" + fact);
 
         assertThat(result.failures()).isEmpty();
@@ -179,6 +216,7 @@ class CaseRunnerTest {
             setup order=2; mmap len=4; madvise.hugepage len=2; store | across the end of a range of madvise.hugepage
             mmap len=512; madvise.hugepage len=512; store | THPs by madvise.hugepage
             mmap; store; mmap va=8; store va=8; mremap va=8 to=1; mremap len=2 to=4 | two VMAs that Linux may not have merged
+            mmap len=2; mlock len=2; mlock populate=yes; mremap len=2 to=4 | differ in MLOCK_ONFAULT
             swapoff swap=loop; SWAPPED | a change of the swap device
             setup order=2; mmap len=4; madvise.nohugepage; store | madvise.nohugepage
             """)
@@ -265,7 +303,7 @@ class CaseRunnerTest {
     void aJointTableExplainsRowsThatDifferOnlyInUnknownValues() {
         JointTable table = new JointTable();
         for (String call : List.of("mlock", "munlock")) {
-            Litmus test = Litmus.parse("test", "mmap\nstore\n" + call + "\na: observe\nshow a:mlocked");
+            Litmus test = Litmus.parse("test", "setup order=2\nmmap len=4\nstore\n" + call + " len=4\na: observe\nshow a:mlocked");
             table.add(
                     call,
                     DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER)
