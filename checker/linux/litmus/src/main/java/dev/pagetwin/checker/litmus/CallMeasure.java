@@ -70,6 +70,12 @@ public enum CallMeasure {
         this.names = Pattern.compile(names);
     }
 
+    /** Whether the measure of this name is the change of a counter, which may fall. */
+    static boolean canBeNegative(String name) {
+        CallMeasure measure = named(name);
+        return measure == VMSTAT || measure == SMAPS || measure == THP;
+    }
+
     /** The measure with this name, such as {@code vmstat.pgfault}, or null. */
     public static @Nullable CallMeasure named(String name) {
         for (CallMeasure measure : values()) {

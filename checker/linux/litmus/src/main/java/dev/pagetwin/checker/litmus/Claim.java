@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
+import java.util.function.Function;
+import java.util.function.BiPredicate;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Collection;
@@ -106,7 +108,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             Relation relation,
             Map<Map<String, String>, List<String>> valuesByCase,
             @Nullable Fact comparedFact) {
-        private List<Fact> facts() {
+        List<Fact> facts() {
             return comparedFact == null ? List.of(fact) : List.of(fact, comparedFact);
         }
 
@@ -114,12 +116,13 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             return valuesByCase.getOrDefault(testCase.valueByVariable(), List.of());
         }
 
-        private boolean matches(Litmus.Case testCase, RunOutcome outcome, int page) {
-            String actual = fact.valueIn(outcome, page);
-            List<String> wanted =
-                    comparedFact == null ? valuesFor(testCase) : List.of(comparedFact.valueIn(outcome, page));
-            boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(actual, value));
-            return negated ? !matchesAValue : matchesAValue;
+        /** Whether the term holds if {@code valueOf} gives the value of each of its facts. */
+        boolean holds(Litmus.Case testCase, Function<Fact, String> valueOf) {
+            String actual = valueOf.apply(fact);
+            List<String> wanted = comparedFact == null ? valuesFor(testCase) : List.of(valueOf.apply(comparedFact));
+            boolean matchesAValue = (relation == Relation.EQUAL && wanted.contains(actual))
+                    || wanted.stream().anyMatch(value -> relation.holds(actual, value));
+            return negated != matchesAValue;
         }
     }
 
@@ -148,7 +151,12 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
 
     /** Whether the claim holds for a case that has these outcomes. */
     public boolean holdsFor(Litmus.Case testCase, Collection<RunOutcome> outcomes) {
-        Predicate<RunOutcome> matches = outcome -> matches(testCase, outcome);
+        return holdsFor(testCase, outcomes, /* countsAgainst= */ (_, _) -> false);
+    }
+
+    /** @param countsAgainst for a fact and a page, whether a value that was not read counts against the claim */
+    boolean holdsFor(Litmus.Case testCase, Collection<RunOutcome> outcomes, BiPredicate<Fact, Integer> countsAgainst) {
+        Predicate<RunOutcome> matches = outcome -> matches(testCase, outcome, countsAgainst);
         return switch (kind) {
             case FORBID -> outcomes.stream().noneMatch(matches);
             case REQUIRE, ASSUME -> outcomes.stream().allMatch(matches);
@@ -157,18 +165,23 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
-    private boolean matches(Litmus.Case testCase, RunOutcome outcome) {
+    private boolean matches(Litmus.Case testCase, RunOutcome outcome, BiPredicate<Fact, Integer> countsAgainst) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
-        return byCall.values().stream().allMatch(callTerms -> callMatches(callTerms, testCase, outcome));
+        return byCall.values().stream().allMatch(callTerms -> callMatches(callTerms, testCase, outcome, countsAgainst));
     }
 
     /**
      * Evaluates the terms about one call, page by page. A page matches if all terms hold for it. For {@code require}
      * and {@code assume}, every page must match. For the other kinds, one page is enough.
      */
-    private boolean callMatches(List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome) {
+    private boolean callMatches(
+            List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome, BiPredicate<Fact, Integer> countsAgainst) {
         IntStream pages = IntStream.range(0, countPages(callTerms, outcome));
-        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(testCase, outcome, page));
+        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> {
+            boolean isUnread = term.facts().stream()
+                    .anyMatch(fact -> fact.isUnreadIn(outcome, page) && countsAgainst.test(fact, page));
+            return isUnread ? kind == Kind.FORBID : term.holds(testCase, fact -> fact.valueIn(outcome, page));
+        });
         boolean needsEveryPage = kind == Kind.REQUIRE || kind == Kind.ASSUME;
         return needsEveryPage ? pages.allMatch(pageMatches) : pages.anyMatch(pageMatches);
     }

@@ -95,6 +95,14 @@ public final class ClaimCheck {
         if (!cases.stream().allMatch(column::isComplete)) {
             return cannotBeJudged(Cause.RUNS_MISSING, "cannot be judged: some runs have no outcome");
         }
+        List<Litmus.Case> unread = evaluation.casesThatReadNothing();
+        if (!unread.isEmpty()) {
+            String where = namesCases ? test.describeVariables(unread) : "";
+            return cannotBeJudged(
+                    Cause.FACT_UNKNOWN,
+                    "cannot be judged" + (where.isEmpty() ? "" : " for " + where)
+                            + ": the access faults, so the value is never read");
+        }
         return null;
     }
 

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.litmus;
 
+import java.util.function.BiPredicate;
+import java.util.Map;
+import java.util.HashMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -82,6 +85,34 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     /** A case that does not meet the preconditions is excused from all claims, except the preconditions themselves. */
     private boolean isExcusedByPreconditions(Litmus.Case testCase) {
         return claim.kind() != Claim.Kind.ASSUME && !meetsPreconditions(testCase);
+    }
+
+    /** The cases in which the claim holds only because an access has faulted, and so has read no data or tag. */
+    List<Litmus.Case> casesThatReadNothing() {
+        List<Litmus.Case> found = new ArrayList<>();
+        for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
+            List<Litmus.Case> holding = family.stream()
+                    .filter(testCase -> !isExcusedByPreconditions(testCase))
+                    .filter(testCase -> !knownOutcomes(testCase).isEmpty() && !breaks(testCase))
+                    .toList();
+            // In a race, or after "any", some runs may fault. It is enough if others read the value.
+            Map<List<Object>, Boolean> cache = new HashMap<>();
+            BiPredicate<Fact, Integer> countsAgainst = (fact, page) -> needsOneWitness()
+                    || cache.computeIfAbsent(List.of(fact, page), _ -> isNeverRead(fact, page, holding));
+            List<Litmus.Case> unearned = holding.stream()
+                    .filter(testCase -> !claim.holdsFor(testCase, knownOutcomes(testCase), countsAgainst))
+                    .toList();
+            if (!needsOneWitness() || unearned.size() == holding.size()) {
+                found.addAll(unearned);
+            }
+        }
+        return found;
+    }
+
+    private boolean isNeverRead(Fact fact, int page, List<Litmus.Case> cases) {
+        return cases.stream()
+                .flatMap(testCase -> outcomesOf(testCase).stream())
+                .allMatch(outcome -> fact.isUnreadIn(outcome, page));
     }
 
     boolean certainlyHoldsFor(Litmus.Case testCase) {

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.litmus;
 
+import java.util.stream.Collectors;
+import java.util.function.BiPredicate;
+import java.util.HashSet;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -30,8 +33,8 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that the call
- * reports the fact, and that the fact can have the value. Each text that is passed to {@code rejectUnless} or
- * {@code unexpected} completes the message "found WORD, expected ...".
+ * reports the fact, that the fact can have the value, and that the terms can hold together. Each text that is passed
+ * to {@code rejectUnless} or {@code unexpected} completes the message "found WORD, expected ...".
  *
  * @param variables the values of each variable
  * @param labels the name of each call, by default its number
@@ -70,7 +73,68 @@ record ClaimParser(
         List<Claim.Term> terms =
                 termWords.stream().map(word -> parseTerm(word, selectedCases)).toList();
         LitmusWord line = LitmusWord.join(words);
+        line.rejectUnless(
+                selectedCases.isEmpty() || selectedCases.stream().anyMatch(testCase -> canMatch(terms, testCase)),
+                "a claim that can match: no value meets all these terms on one page");
         return new Claim(line.line(), line.text(), kind, selectedValues, terms);
+    }
+
+    /** False if no outcome can match. The terms of one call are about one page; results and measures have no page. */
+    private static boolean canMatch(List<Claim.Term> terms, Litmus.Case testCase) {
+        Map<Integer, List<Claim.Term>> groups = terms.stream().collect(Collectors.groupingBy(term -> {
+            Fact.Type type = term.fact().type();
+            return type == Fact.Type.RESULT || type == Fact.Type.MEASURE
+                    ? Program.NO_CALL
+                    : term.fact().call();
+        }));
+        return groups.values().stream().allMatch(group -> canHoldTogether(group, testCase));
+    }
+
+    /** Strikes out each value of a fact that no value of some fact goes with, until nothing changes. */
+    private static boolean canHoldTogether(List<Claim.Term> terms, Litmus.Case testCase) {
+        Set<String> candidates = candidateValues(terms, testCase);
+        Map<Fact, List<String>> possible = new HashMap<>();
+        for (Claim.Term term : terms) {
+            for (Fact fact : term.facts()) {
+                possible.computeIfAbsent(
+                        fact, _ -> new ArrayList<>(candidates.stream().filter(fact::canBe).toList()));
+            }
+        }
+        boolean hasChanged = true;
+        while (hasChanged) {
+            hasChanged = false;
+            for (Claim.Term term : terms) {
+                List<Claim.Term> onSameFacts = terms.stream()
+                        .filter(other -> term.facts().containsAll(other.facts()))
+                        .toList();
+                Fact left = term.fact();
+                Fact right = term.facts().getLast();
+                List<String> lefts = possible.getOrDefault(left, List.of());
+                List<String> rights = possible.getOrDefault(right, List.of());
+                BiPredicate<String, String> fit = (leftValue, rightValue) -> onSameFacts.stream()
+                        .allMatch(other -> other.holds(testCase, fact -> fact.equals(left) ? leftValue : rightValue));
+                if (left.equals(right)) {
+                    hasChanged |= lefts.removeIf(value -> !fit.test(value, value));
+                } else {
+                    hasChanged |= lefts.removeIf(value -> rights.stream().noneMatch(other -> fit.test(value, other)));
+                    hasChanged |= rights.removeIf(value -> lefts.stream().noneMatch(other -> fit.test(other, value)));
+                }
+            }
+        }
+        return possible.values().stream().noneMatch(List::isEmpty);
+    }
+
+    /** Values among which the terms have a solution if they have any. Each comparison can move a number by one. */
+    private static Set<String> candidateValues(List<Claim.Term> terms, Litmus.Case testCase) {
+        Set<String> values = new HashSet<>(RunOutcome.SIGNALS);
+        values.addAll(List.of(RunOutcome.YES, RunOutcome.NO, RunOutcome.NOTHING, "0"));
+        terms.forEach(term -> values.addAll(term.valuesFor(testCase)));
+        for (String number : values.stream().filter(Fact::isNumber).toList()) {
+            for (int distance = -terms.size(); distance <= terms.size(); distance++) {
+                values.add(Long.toString(Long.parseLong(number) + distance));
+            }
+        }
+        return values;
     }
 
     /** Parses a word such as {@code n=1..3}, which restricts the claim to some values of a variable. */

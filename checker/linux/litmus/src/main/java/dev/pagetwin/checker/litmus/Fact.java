@@ -103,6 +103,25 @@ public record Fact(int call, String name) {
         return isAlways(RunOutcome.UNKNOWN, outcome);
     }
 
+    /** Whether this is the data or tag of an access that has faulted on this page or granule. */
+    boolean isUnreadIn(RunOutcome outcome, int page) {
+        return (type() == Type.DATA || type() == Type.TAG)
+                && valueIn(outcome, page).equals(RunOutcome.NOTHING);
+    }
+
+    /** Whether an outcome can have this value. For a result, {@link RunOutcome#NOTHING} stands for any other error. */
+    boolean canBe(String value) {
+        boolean isCount = isNumber(value) && !value.startsWith("-");
+        boolean isNothing = value.equals(RunOutcome.NOTHING);
+        return switch (type()) {
+            case RESULT -> isCount || isNothing || Errno.isName(value);
+            case USER_COUNT -> isCount;
+            case MEASURE -> isCount || (isNumber(value) && CallMeasure.canBeNegative(name));
+            case DATA, TAG, NODE, ORDER -> isNothing || type().allows(List.of(value));
+            case SIGNAL, FLAG -> type().allows(List.of(value));
+        };
+    }
+
     Type type() {
         return switch (name) {
             case RunOutcome.RESULT -> Type.RESULT;

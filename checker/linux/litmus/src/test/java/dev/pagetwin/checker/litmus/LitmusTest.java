@@ -24,6 +24,39 @@ class LitmusTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            forbid r:tag=7 r:tag=0                    | false
+            forbid a:present a:!present               | false
+            forbid r:tag>15                           | false
+            forbid a:mapcount<0                       | false
+            forbid r:faults<0                         | false
+            require r:tag>3 r:tag<4                   | false
+            exists r:result=EINVAL r:result>=0        | false
+            forbid a:!dirty=yes,no                    | false
+            forbid r:tlbi<r:tlbi                      | false
+            forbid r:tlbi<s:tlbi s:tlbi<r:tlbi        | false
+            forbid r:tag=s:tag r:!tag=s:tag           | false
+            forbid r:tag<s:tag r:tag=15               | false
+            forbid n=0 r:tag<$n                       | false
+            forbid r:tag<$n                           | true
+            forbid r:tag=7 s:tag=0                    | true
+            forbid r:tag>3 r:tag<5                    | true
+            forbid r:tlbi<s:tlbi s:tlbi<a:tlbi        | true
+            forbid r:vmstat.nr_mlock<0                | true
+            forbid r:!result=0..8192 r:!result=EINVAL | true
+            require a:!order=0..18                    | true
+            """)
+    void refusesAClaimThatCannotMatch(String claim, boolean canMatch) {
+        String test = "for n in 0,1; mmap mte=yes; stg tag=$n; r: ldg; s: ldg; a: observe; " + claim;
+        if (canMatch) {
+            assertThat(parse(test).claims()).hasSize(1);
+        } else {
+            assertThatThrownBy(() -> parse(test))
+                    .hasMessageContaining("found " + claim + ", expected a claim that can match");
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             setup                                      | t:2:1: found the end of the file
             mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?

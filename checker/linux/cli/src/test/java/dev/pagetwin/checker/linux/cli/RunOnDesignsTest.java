@@ -38,7 +38,7 @@ class RunOnDesignsTest {
             any; r: ldg; exists r:tag=9                          | 3 | does not hold after the calls that can run here
             r: ldg; exists r:tag=9                               | 1 | does not hold FAIL: 1 test failed
             any; o: observe; forbid o:guard                      | 0 | PASS: 1 test passed; any left out some calls
-            any; o: observe; forbid o:mlocked                    | 3 | cannot always tell mlocked for any: mlock,
+            any; o: observe; forbid o:mlocked                    | 1 | does not hold for any: mlock,
             fork child=B; store fail-nth=*                       | 0 | fail-nth injected 1 failure
             mprotect fail-nth=*                                  | 0 | 1 test passed; fail-nth injected no failure
             m: migrate node=1 fail-nth=*                         | 0 | 1 m:result=unknown
@@ -53,6 +53,25 @@ class RunOnDesignsTest {
             """)
     void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
         CliRun result = run("mmap mte=yes; store data=1; stg tag=7; " + lines);
+        assertThat(result.words()).as("%s", result).contains(expected);
+        assertThat(result.code()).as("%s", result).isEqualTo(code);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mprotect prot=none; r: ldg; forbid r:tag=0..15                  | 3 | the value is never read
+            mprotect prot=none; r: load; require r:!data=0                  | 3 | the value is never read
+            mprotect prot=none; r: ldg; exists r:!tag=7                     | 3 | the value is never read
+            mprotect prot=none; r: ldg; assume r:!tag=7                     | 3 | the value is never read
+            s: ldg; mprotect prot=none; r: ldg; forbid s:tag=r:tag          | 3 | the value is never read
+            mmap va=1 prot=none; r: read len=2; forbid r:data=3             | 3 | the value is never read
+            for p in ro,none; mprotect prot=$p; r: ldg; forbid r:tag=3      | 3 | cannot be judged for p=none
+            mprotect prot=none; r: ldg; forbid r:signal=none r:tag=0        | 0 | 1 claim holds
+            mprotect prot=none; r: ldg; require r:tag=0                     | 1 | does not hold
+            munmap race=1 delay=*; r: ldg; forbid r:tag=3                   | 0 | 1 claim holds
+            """)
+    void aClaimDoesNotHoldByAValueThatWasNeverRead(String lines, int code, String expected) throws IOException {
+        CliRun result = run("mmap mte=yes; " + lines);
         assertThat(result.words()).as("%s", result).contains(expected);
         assertThat(result.code()).as("%s", result).isEqualTo(code);
     }

@@ -292,7 +292,7 @@ class SweepTest {
             require n=1 r:data=1,2    |
             require r:!data=1         | n=1
             forbid r:data=3           | n=2
-            forbid r:data=2 r:data=3  |
+            forbid n=1 r:data<2 r:signal=SIGBUS |
             forbid r:data=2 1:result=0 | n=1,2
             forbid r:data=2 1:result=EINVAL |
             require r:data<3          | n=2
