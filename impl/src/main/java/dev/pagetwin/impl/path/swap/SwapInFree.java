@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The end of {@code do_swap_page}, in the case where the fault frees the swap slot before it installs the PTE. Linux
- * does that when swap is over half full, for example. {@link SwapIn} has begun the fault, and has found or read its page.
+ * does that when swap is over half full, for example. {@link SwapIn} has begun the fault, and found or read its page.
  *
  * <p>The work is split into two atomic steps, so that the checker can let another thread reuse the slot in between:
  * {@link #slot} frees the slot, and {@link #setPte} installs the PTE. Each step returns a {@link ResultCode}.
