@@ -98,7 +98,7 @@ class LineCoverageTest {
     }
 
     @Test
-    void theWorkloadsThatLookForLeaksDoNotCount() throws Exception {
+    void aHookThatNoStepCallsNeverRan() throws Exception {
         UserDesign design = load("BySlot");
         assertThat(CompiledDesigns.run(design, Compare.REFINEMENT, CompiledDesigns.SWAP_OUT))
                 .isNull();

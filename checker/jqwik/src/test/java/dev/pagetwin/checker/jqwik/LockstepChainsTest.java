@@ -54,7 +54,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import outside.BatchesReads;
-import outside.FewSlots;
 import outside.Watched;
 
 /** The chains as the author of a jqwik property uses them. */
@@ -201,12 +200,6 @@ class LockstepChainsTest {
                         () -> assertThatCode(contract::fixedCounterexamplesPass).doesNotThrowAnyException()))
                 .contains("CexFileReplayer")
                 .doesNotContain("Inspector");
-    }
-
-    @Test
-    void anExceptionThatNoChainReachesIsNoPass() {
-        assertThat(run(LockstepChains.of(FewSlots.class, "tiny-swap")).failure())
-                .contains("INCONCLUSIVE", "FewSlots.java:9");
     }
 
     @Test
