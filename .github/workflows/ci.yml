@@ -20,6 +20,13 @@ jobs:
       image: debian:12
     timeout-minutes: 90
     steps:
+      # Without git, actions/checkout leaves no .git. The workspace has another owner than the container's user.
+      - &git
+        name: Install git
+        run: |
+          apt-get update -qq
+          apt-get install -qq -y --no-install-recommends git ca-certificates
+          git config --system --add safe.directory '*'
       - uses: actions/checkout@v5
       - uses: ./.github/actions/java
       - run: .ci/run implementation
@@ -39,6 +46,7 @@ jobs:
       options: --privileged
     timeout-minutes: 90
     steps:
+      - *git
       - uses: actions/checkout@v5
       - uses: ./.github/actions/java
       - run: .ci/run tests
@@ -50,6 +58,7 @@ jobs:
       image: debian:12
     timeout-minutes: 90
     steps:
+      - *git
       - uses: actions/checkout@v5
       - uses: ./.github/actions/java
       - run: .ci/run static
@@ -63,6 +72,7 @@ jobs:
       options: --privileged
     timeout-minutes: 90
     steps:
+      - *git
       - uses: actions/checkout@v5
       - uses: ./.github/actions/java
       # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the
@@ -101,6 +111,7 @@ jobs:
       options: --privileged
     timeout-minutes: 360
     steps:
+      - *git
       - uses: actions/checkout@v5
       - uses: ./.github/actions/java
       - uses: gradle/actions/setup-gradle@v5

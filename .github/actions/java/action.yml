@@ -16,7 +16,10 @@ runs:
     - shell: bash
       working-directory: ${{ runner.temp }}
       run: |
-        command -v mvn || apt-get install -qq -y --no-install-recommends maven
+        if ! command -v mvn; then
+          apt-get update -qq
+          apt-get install -qq -y --no-install-recommends maven
+        fi
         mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
           -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
         echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"

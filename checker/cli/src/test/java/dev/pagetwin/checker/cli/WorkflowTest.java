@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.util.List;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** What the GitHub workflow needs, and actionlint does not check. */
+class WorkflowTest {
+    private static final Path ROOT = Counterexamples.directory().resolveSibling("");
+
+    /** The first version of each action that runs on Node 24. */
+    private static final Map<String, Integer> ON_NODE_24 = Map.of(
+            "actions/checkout", 5,
+            "actions/setup-java", 5,
+            "actions/cache", 5,
+            "actions/upload-artifact", 6,
+            "gradle/actions/setup-gradle", 5);
+
+    @Test
+    void everyContainerGetsGitBeforeTheCheckout() throws IOException {
+        String[] jobs = Files.readString(ROOT.resolve(".github/workflows/ci.yml")).split("\n  (?=[a-z]+:\\R)");
+        assertThat(jobs)
+                .filteredOn(job -> job.contains("container:"))
+                .isNotEmpty()
+                .allSatisfy(job -> assertThat(job).containsPattern("(?s)- [&*]git\\R.*actions/checkout@"));
+    }
+
+    @Test
+    void noActionRunsOnNode20() throws IOException {
+        for (String file : List.of(".github/workflows/ci.yml", ".github/actions/java/action.yml", "checker/docs/ci.md")) {
+            assertThat(Pattern.compile("uses: (\\S+)@v(\\d+)").matcher(Files.readString(ROOT.resolve(file))).results())
+                    .isNotEmpty()
+                    .allSatisfy(use -> assertThat(Integer.parseInt(use.group(2)))
+                            .as(use.group())
+                            .isGreaterThanOrEqualTo(ON_NODE_24.get(use.group(1))));
+        }
+    }
+}
