@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.common.result.BadInput;
+
 import dev.pagetwin.checker.design.guard.GuardWriter;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
@@ -32,6 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * class path. In a JUnit test, it is on the parent's.
  */
 final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
+    private static final int MAX_CLASS_BYTES = 16 << 20;
+
     static {
         // This loader and the LibraryLoader call each other. They lock per class name, since a lock per loader could
         // deadlock.
@@ -198,7 +202,11 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
 
     static byte[] readBytes(URL file) {
         try (InputStream in = file.openStream()) {
-            return in.readAllBytes();
+            byte[] bytes = in.readNBytes(MAX_CLASS_BYTES + 1);
+            if (bytes.length > MAX_CLASS_BYTES) {
+                throw new BadInput(file + ": found more than " + MAX_CLASS_BYTES + " bytes, expected a class file");
+            }
+            return bytes;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

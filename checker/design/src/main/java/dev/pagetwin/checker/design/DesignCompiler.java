@@ -75,8 +75,11 @@ final class DesignCompiler {
             return className;
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be compiled, " + Output.reason(e));
-        } catch (IllegalStateException e) {
-            // javac wraps any error that aborts it in an IllegalStateException.
+        } catch (RuntimeException e) {
+            // javac wraps any error that aborts it.
+            if (e.getCause() instanceof BadInput refusal) {
+                throw refusal;
+            }
             if (e.getCause() instanceof StackOverflowError) {
                 throw new BadInput(file + ": cannot be compiled, javac ran out of stack; split the longest expression");
             }

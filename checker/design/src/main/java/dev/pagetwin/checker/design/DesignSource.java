@@ -37,6 +37,8 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
 
     private static final String SUFFIX = ".java";
 
+    private static final int MAX_BYTES = 4 << 20;
+
     /** The temporary directories that are not deleted yet. */
     private static final Set<Path> UNDELETED_DIRECTORIES = ConcurrentHashMap.newKeySet();
 
@@ -102,6 +104,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
      */
     public static DesignSource compile(Path file, List<Path> libraries, Consumer<Path> searched) {
         requireCompilable(file);
+        requireSmall(file);
         Set<Path> directories = new LinkedHashSet<>();
         Consumer<Path> noteSearched = searched.andThen(directories::add);
         Path directory = Directories.parent(realPath(file));
@@ -115,6 +118,14 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
         } catch (RuntimeException e) {
             delete(classes);
             throw e;
+        }
+    }
+
+    /** javac holds a whole file in memory, several times over. */
+    static void requireSmall(Path file) {
+        long size = file.toFile().length();
+        if (size > MAX_BYTES) {
+            throw new BadInput(file + ": found " + size + " bytes, expected a Java file of at most " + MAX_BYTES);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design;
 
+import javax.tools.ForwardingJavaFileObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,13 +89,24 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
         List<JavaFileObject> sources = new ArrayList<>();
         try (Stream<Path> entries = Files.list(packageDirectory)) {
             for (Path file : entries.filter(DesignSource::isSourceOfClass).toList()) {
-                JavaFileObject source =
-                        fileManager.getJavaFileObjects(file).iterator().next();
+                JavaFileObject source = sourceOf(file);
                 classNames.put(source, DesignCompiler.qualifiedName(packageName, DesignSource.simpleNameOf(file)));
                 sources.add(source);
             }
         }
         return sources;
+    }
+
+    /** The size is checked on reading, since javac lists many files that the design does not use. */
+    private JavaFileObject sourceOf(Path file) {
+        JavaFileObject source = fileManager.getJavaFileObjects(file).iterator().next();
+        return new ForwardingJavaFileObject<>(source) {
+            @Override
+            public CharSequence getCharContent(boolean ignoreEncodingErrors) throws IOException {
+                DesignSource.requireSmall(file);
+                return super.getCharContent(ignoreEncodingErrors);
+            }
+        };
     }
 
     @Override

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.cli.options;
 
+import dev.pagetwin.checker.model.design.DesignParameters;
+
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.ITypeConverter;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.design.DesignClassPath;
@@ -39,6 +43,7 @@ public final class DesignOptions {
             names = "--design",
             paramLabel = "NAME|FILE|CLASS",
             completionCandidates = Names.OfDesigns.class,
+            converter = ShortName.class,
             description =
                     "Test a Java implementation of tag hooks, contpte or tag storage: a built-in one (see pagetwin "
                             + "list designs), your .java file, or your class on --classpath. Parameters follow, as in "
@@ -57,6 +62,20 @@ public final class DesignOptions {
 
     /** The user's designs that have been loaded, so that {@link #unload} can close their jars. */
     private final List<UserDesign> loaded = new CopyOnWriteArrayList<>();
+
+    /** Refuses an overlong value before a message can repeat it. */
+    static final class ShortName implements ITypeConverter<String> {
+        private static final int MAX_LENGTH = 1000;
+
+        @Override
+        public String convert(String value) {
+            if (value.length() > MAX_LENGTH) {
+                throw new TypeConversionException("found " + value.length() + " characters, expected at most "
+                        + MAX_LENGTH + ", of which " + DesignParameters.MAX_LENGTH + " for the parameters");
+            }
+            return value;
+        }
+    }
 
     /** Whether either option was given. */
     public boolean isGiven() {
