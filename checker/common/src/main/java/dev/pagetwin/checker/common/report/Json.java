@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.common.report;
 
+import java.util.regex.Pattern;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
@@ -20,6 +21,10 @@ public final class Json {
             .registerTypeAdapterFactory(new RecordLayout())
             .create();
 
+    /** The characters that JSON allows in a string, but on which a terminal acts: DEL, C1 and bidi controls. */
+    private static final Pattern UNESCAPED_CONTROL =
+            Pattern.compile("[\\x7f-\\x9f\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]");
+
     /**
      * The members of this record or map take its place in the enclosing object. Null adds none. Of equal keys, the
      * first stays.
@@ -37,7 +42,9 @@ public final class Json {
 
     /** Pretty-prints a record, map or list without a trailing newline. */
     public static String text(Object value) {
-        return GSON.toJson(value);
+        return UNESCAPED_CONTROL
+                .matcher(GSON.toJson(value))
+                .replaceAll(match -> String.format("\\\\u%04x", (int) match.group().charAt(0)));
     }
 
     /** A record, map or list as JSON, with members in their order. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.common.report;
 
+import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.checker.common.result.TestResult;
 import java.io.StringWriter;
 import java.util.List;
@@ -57,19 +58,7 @@ public final class JunitXml {
     }
 
     private void writeAttribute(String name, String value) throws XMLStreamException {
-        out.writeAttribute(name, replaceIllegalCharacters(value));
-    }
-
-    /** Replaces each carriage return, and each character that XML forbids, with a question mark. */
-    static String replaceIllegalCharacters(String text) {
-        StringBuilder legal = new StringBuilder();
-        text.codePoints().forEach(c -> {
-            boolean isControl = c < ' ' && c != '\n' && c != '\t';
-            boolean isLoneSurrogate = c >= 0xd800 && c <= 0xdfff;
-            boolean isNoncharacter = c == 0xfffe || c == 0xffff;
-            legal.appendCodePoint(isControl || isLoneSurrogate || isNoncharacter ? '?' : c);
-        });
-        return legal.toString();
+        out.writeAttribute(name, Text.escapeWithinLines(value));
     }
 
     /** The number of test cases whose {@link #resultElement} is {@code element}. */
@@ -102,7 +91,7 @@ public final class JunitXml {
             writeAttribute("message", test.isKnownFailure() ? test.text() : test.message());
             if (!element.equals("skipped")) {
                 writeAttribute("type", test.verdict().name());
-                out.writeCharacters(replaceIllegalCharacters(test.detail()));
+                out.writeCharacters(test.detail());
             }
             out.writeEndElement();
         }

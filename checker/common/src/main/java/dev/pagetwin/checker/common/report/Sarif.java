@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.common.report;
 
+import dev.pagetwin.checker.common.text.Text;
+import java.nio.file.Files;
+import java.io.File;
 import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.spec.invariant.Invariants;
@@ -32,6 +35,15 @@ public final class Sarif {
     /** The rule that the implementation and the specification agree. */
     private static final String DIVERGENCE = "Divergence";
 
+    /** GitHub refuses a log that exceeds these limits. */
+    private static final int MAX_RESULTS = 25_000;
+
+    private static final int MAX_FLOW_STEPS = 10_000;
+    private static final int MAX_RULE_NAME = 255;
+
+    /** Stands in for the file of a failure that has none, since GitHub refuses a result without a location. */
+    private static final String NO_FILE = "pagetwin";
+
     private static final String SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json";
 
     private record Log(@SerializedName("$schema") String schema, String version, List<Run> runs) {}
@@ -44,7 +56,7 @@ public final class Sarif {
 
     private record AutomationDetails(String id) {}
 
-    private record Rule(String id, String name, Message shortDescription, Configuration defaultConfiguration) {}
+    private record Rule(String id, String name, Message shortDescription, Message fullDescription, Message help, Configuration defaultConfiguration) {}
 
     private record Configuration(String level) {}
 
@@ -85,7 +97,7 @@ public final class Sarif {
      * upload replaces the earlier log of the same command.
      */
     public static Record of(String command, List<TestResult> tests) {
-        List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
+        List<TestResult> findings = tests.stream().filter(Sarif::isFinding).limit(MAX_RESULTS).toList();
         Map<String, String> descriptionById = standardRules();
         // Add any other rule that a finding violates. Such a rule has no description, so its id serves as one.
         findings.forEach(finding -> descriptionById.putIfAbsent(ruleId(finding), ruleId(finding)));
@@ -129,31 +141,55 @@ public final class Sarif {
     }
 
     private static Rule rule(String id, String sentence) {
-        return new Rule(id, id, new Message(sentence), new Configuration("error"));
+        Message description = new Message(sentence);
+        return new Rule(id, id, description, description, description, new Configuration("error"));
     }
 
     private static Result result(TestResult finding, int ruleIndex) {
-        TestResult.Location where = finding.location();
+        TestResult.Location where = locationOf(finding);
         return new Result(
                 ruleId(finding),
                 ruleIndex,
                 "error",
-                new Message(finding.message()),
-                where == null ? List.of() : List.of(location(where.file(), where.line(), /* message= */ "")),
+                new Message(finding.message().isEmpty() ? finding.text() : finding.message()),
+                List.of(location(where.file(), where.line(), /* message= */ "")),
                 fingerprint(finding.signature()),
-                where == null || where.trace().isEmpty() ? null : List.of(flow(where)));
+                where.trace().isEmpty() ? null : List.of(flow(where)));
     }
 
-    /** The id of the violated rule. The location names the rule, so a finding without a location gets a default. */
-    private static String ruleId(TestResult finding) {
+    /** A failure that names no line is put at the top of its counterexample, or of the test's own file. */
+    private static TestResult.Location locationOf(TestResult finding) {
         TestResult.Location where = finding.location();
-        return where == null ? DIVERGENCE : where.rule();
+        if (where != null) {
+            return where;
+        }
+        Path counterexample = finding.counterexample();
+        String file = counterexample == null ? finding.name() : counterexample.toString();
+        return new TestResult.Location(new File(file).isFile() ? file : NO_FILE, 1, DIVERGENCE, List.of());
+    }
+
+    private static String ruleId(TestResult finding) {
+        String rule = Text.escapeInvisible(locationOf(finding).rule());
+        return rule.substring(0, Math.min(rule.length(), MAX_RULE_NAME));
     }
 
     private static Location location(String file, int line, String message) {
         return new Location(
-                new PhysicalLocation(new ArtifactLocation(uri(file)), new Region(line)),
+                new PhysicalLocation(new ArtifactLocation(uri(withinRepository(file))), new Region(Math.max(1, line))),
                 message.isEmpty() ? null : new Message(message));
+    }
+
+    /** GitHub looks a file up from the root of the repository, wherever the command has run. */
+    private static String withinRepository(String file) {
+        if (new File(file).isFile()) {
+            Path absolute = Path.of(file).toAbsolutePath().normalize();
+            for (Path root = absolute.getParent(); root != null; root = root.getParent()) {
+                if (Files.exists(root.resolve(".git"))) {
+                    return root.relativize(absolute).toString();
+                }
+            }
+        }
+        return file;
     }
 
     /** A path as a URI; a relative path stays relative. */
@@ -186,7 +222,8 @@ public final class Sarif {
 
     private static CodeFlow flow(TestResult.Location where) {
         List<ThreadFlowLocation> steps = where.trace().stream()
-                .map(step -> new ThreadFlowLocation(location(where.file(), step.line(), step.text())))
+                .skip(Math.max(0, where.trace().size() - MAX_FLOW_STEPS))
+                .map(step -> new ThreadFlowLocation(location(step.file(), step.line(), step.text())))
                 .toList();
         return new CodeFlow(List.of(new ThreadFlow(steps)));
     }

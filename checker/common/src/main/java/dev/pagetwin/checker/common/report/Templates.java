@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.common.report;
 
+import dev.pagetwin.checker.common.text.Text;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.samskivert.mustache.Escapers;

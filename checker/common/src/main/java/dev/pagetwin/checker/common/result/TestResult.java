@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.common.result;
 
+import dev.pagetwin.checker.common.text.Text;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
@@ -33,6 +34,14 @@ public record TestResult(
         @Nullable Supplier<String> html,
         @Nullable OutcomeRows outcomes,
         Excuse excuse) {
+    /** A design or a kernel can put any character into these texts, and every report prints them. */
+    public TestResult {
+        name = Text.escapeWithinLines(name);
+        message = Text.escapeWithinLines(message);
+        title = Text.escapeWithinLines(title);
+        detail = Text.escapeWithinLines(detail);
+    }
+
     /** Why a FAIL or an INCONCLUSIVE does not count against the code under test. */
     public enum Excuse {
         NONE,
@@ -51,8 +60,8 @@ public record TestResult(
      */
     public record Location(String file, int line, String rule, List<Step> trace) {}
 
-    /** One step of a {@link Location}'s trace. {@code line} is the line of that location's file that holds the step. */
-    public record Step(int line, String text) {}
+    /** One step of a {@link Location}'s trace, and the line that holds it. */
+    public record Step(String file, int line, String text) {}
 
     /** A result whose signature and title are both "name: message", and which has none of the optional parts. */
     public static TestResult of(String name, Verdict verdict, String message) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.report.Templates;
-import dev.pagetwin.checker.common.report.Text;
+import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;

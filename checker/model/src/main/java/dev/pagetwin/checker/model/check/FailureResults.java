@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
+import java.util.stream.Stream;
+
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -79,7 +81,7 @@ public final class FailureResults {
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
-                .withLocation(Locations.of(divergence, file.name()));
+                .withLocation(Locations.inDesign(design, lines, Locations.of(divergence, file.name())));
     }
 
     /** The result of a counterexample that has no file yet. */
@@ -114,6 +116,7 @@ public final class FailureResults {
 
         List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(howFound);
+        List<String> placesAndNotes = Stream.concat(lines.stream(), notes.stream()).toList();
         List<String> notesAndAdvice = new ArrayList<>(notes);
         notesAndAdvice.addAll(FailureAdvice.nextStepLines(cex, design, file));
 
@@ -130,7 +133,7 @@ public final class FailureResults {
         }
         return test.withDetail(placesAndSteps + String.join("\n", notesAndAdvice))
                 .withCounterexample(file)
-                .withLocation(Locations.of(cex, file.toString()));
+                .withLocation(Locations.inDesign(design, placesAndNotes, Locations.of(cex, file.toString())));
     }
 
     /**

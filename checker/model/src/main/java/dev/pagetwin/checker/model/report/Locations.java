@@ -1,5 +1,12 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.design.Designs;
+import java.util.regex.Matcher;
+import java.util.Objects;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
 import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.CexPrinter;
@@ -11,12 +18,36 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Finds the line of a counterexample file at which a test result should point. A report in the SARIF format includes
- * that line, so that a code review tool can annotate the file.
+ * Finds the line of a design or a counterexample that a SARIF report annotates.
  */
 public final class Locations {
 
+    private static final Pattern SOURCE_LINE = Pattern.compile("([^\\s(]+\\.(?:java|c|h)):([1-9][0-9]{0,8})");
+
     private Locations() {}
+
+    /**
+     * Moves a failure of a user's design to the first of its source lines that the report names, or else to the top of
+     * its file. Returns {@code inSteps} for a built-in design, or if the source cannot be found.
+     */
+    public static TestResult.Location inDesign(Design design, List<String> reportLines, TestResult.Location inSteps) {
+        if (Designs.isBuiltIn(design)) {
+            return inSteps;
+        }
+        List<String> places = new ArrayList<>(reportLines);
+        for (Class<?> type : design.origin().classes()) {
+            places.add(type.getNestHost().getSimpleName() + ".java:1");
+        }
+        Matcher place = SOURCE_LINE.matcher(String.join("\n", places));
+        while (place.find()) {
+            Path source = design.origin().findSource(Objects.requireNonNull(place.group(1)));
+            if (source != null) {
+                int line = Integer.parseInt(Objects.requireNonNull(place.group(2)));
+                return new TestResult.Location(source.toString(), line, inSteps.rule(), inSteps.trace());
+            }
+        }
+        return inSteps;
+    }
 
     /** Points at the failure in a file that pagetwin has just written. Each step gets its own line number too. */
     public static TestResult.Location of(Counterexample cex, String file) {
@@ -26,7 +57,7 @@ public final class Locations {
             Counterexample.Step step = cex.steps().get(i);
             String text = "step " + (i + 1) + ": " + OpText.of(step.op()) + " = "
                     + step.result().text();
-            trace.add(new TestResult.Step(lines.steps().get(i), text));
+            trace.add(new TestResult.Step(file, lines.steps().get(i), text));
         }
         return new TestResult.Location(file, lines.divergence(), rule(cex.divergence()), trace);
     }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.Text;
+import dev.pagetwin.checker.common.text.Text;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Locale;
