@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
         name = "show",
         header = "Print or convert a counterexample, or step through it.",
         description = "Prints the description, the steps, the state changes and the failure. "
-                + "Exits with 0 even if the steps fail or are INCONCLUSIVE; use replay for a verdict.",
+                + "A step file gets the verdict of replay. "
+                + "Exits with 0 even if the steps fail or are INCONCLUSIVE.",
         footer = {
             "",
             "Examples:",

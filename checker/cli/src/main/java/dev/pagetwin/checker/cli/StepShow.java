@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.model.check.StepFileOutcome;
+import dev.pagetwin.checker.common.result.Verdict;
+
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.ServedModelLoader;
@@ -13,7 +19,6 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
@@ -23,12 +28,9 @@ import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,52 +124,52 @@ public final class StepShow {
         new CexShow(output, file, design).show(replayCommand);
     }
 
-    /**
-     * Runs a step file, followed by the {@link Cleanup}, which reads every page back and frees everything. A failure in
-     * either part is shown as a counterexample with all steps. No shorter counterexample is searched for.
-     */
+    /** Prints a step file and the verdict of {@code replay}. A divergence is shown with all its steps, not shrunk. */
     private void showStepFile(CexFiles.Input input, String replayArgument, Design design, Compare compare) {
-        TakenSteps taken = TakenSteps.parseAndRun(input.name(), input.bytes(), design, compare);
-        LiveRun run = taken.run();
-        Bounds bounds = run.machine().bounds();
-        Run runBeforeCleanup = run.recorded();
-        Cleanup.appendTo(run);
-        if (run.hasFailed()) {
-            Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
-                            design, compare, /* bug= */ null, bounds, run.replayFailure(design))
-                    .withSource("hand-written steps");
-            String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
-            new CexShow(output, new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
-            return;
+        switch (StepFileOutcome.of(input, design, compare)) {
+            case StepFileOutcome.Skipped(TestResult result) -> {
+                if (output.json() || output.writesFiles()) {
+                    throw new BadInput(input.name() + ": " + result.text());
+                }
+                printComment(result.text());
+            }
+            case StepFileOutcome.Diverged(Bounds bounds, Run run, _) -> {
+                Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
+                                design, compare, /* bug= */ null, bounds, run)
+                        .withSource("hand-written steps");
+                String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
+                new CexShow(output, new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
+                if (!output.json()) {
+                    printComment(FailureResults.resultWithoutFile(cex).text());
+                }
+            }
+            case StepFileOutcome.Agreed agreed -> showAgreedRun(input.name(), agreed, design, compare);
         }
-        if (output.json()) {
-            throw new BadInput(
-                    "--json: the steps of " + input.name()
-                            + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
-        }
-        // Run the steps again, so that the user sees what the design itself prints.
-        Run.showOutput(bounds, design, compare, runBeforeCleanup.ops());
-        showPassingRun(input.name(), taken, bounds, design, compare, runBeforeCleanup);
-        printUntestedParts(design);
     }
 
-    /** Prints or writes a run in which the design has agreed with the specification. */
-    private void showPassingRun(
-            String fileName, TakenSteps taken, Bounds bounds, Design design, Compare compare, Run run) {
-        // A step file may state the result that it expects of a step. wrongResult describes the step that has returned
-        // something else, and is null if there is no such step.
-        String wrongResult = taken.lines().wrongResult();
-        String title = wrongResult == null
-                ? "No failure in " + Phrases.count(run.ops().size(), "step") + " of " + design.name()
-                : "Stopped at " + wrongResult;
-        if (output.writesFiles()) {
-            writeFiles(fileName, title, bounds, design, compare, run);
-        } else if (!command.isQuiet()) {
-            command.print(taken.transcript().lines().toList());
+    private void showAgreedRun(String fileName, StepFileOutcome.Agreed agreed, Design design, Compare compare) {
+        if (output.json()) {
+            throw new BadInput(
+                    "--json: the steps of " + fileName
+                            + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
-        // The written files have the title too, so repeat it only if it reports a wrong result.
-        if (wrongResult != null || !output.writesFiles()) {
-            command.out().println(COMMENT + title);
+        List<TestResult> tests = FileCheck.withUntestedParts(List.of(agreed.result()), design);
+        Verdict verdict = RunResult.verdictOf(tests);
+        List<TestResult> reasons = tests.stream().filter(test -> test.verdict() == verdict).toList();
+        String title = verdict == Verdict.PASS
+                ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
+                : reasons.getFirst().text();
+        if (output.writesFiles()) {
+            writeFiles(fileName, title, agreed.bounds(), design, compare, agreed.run());
+        } else if (!command.isQuiet()) {
+            command.print(agreed.taken().transcript().lines().toList());
+        }
+        if (verdict == Verdict.PASS) {
+            printComment(title);
+        }
+        for (TestResult reason : reasons) {
+            printComment(reason.text());
+            reason.detail().lines().forEach(line -> command.out().println((COMMENT + line).stripTrailing()));
         }
     }
 
@@ -186,12 +188,8 @@ public final class StepShow {
         output.writeIfRequested(output.itf(), () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
 
-    /** Tells the user about the parts of the design that the steps have left untested. */
-    private void printUntestedParts(Design design) {
-        for (TestResult gap : DesignCoverage.resultsForUntestedParts(design)) {
-            command.out().println(COMMENT + Output.oneLine(gap.text()));
-            gap.detail().lines().forEach(line -> command.out().println((COMMENT + line).stripTrailing()));
-        }
+    private void printComment(String text) {
+        command.out().println(COMMENT + Output.oneLine(text));
     }
 
     /**

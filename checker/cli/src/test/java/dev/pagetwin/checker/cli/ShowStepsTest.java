@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.cli;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.stream.Stream;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -74,10 +79,64 @@ class ShowStepsTest {
     @Test
     void saysWhichLineHasAnotherResult() throws IOException {
         Path file = Files.writeString(directory.resolve("a.steps"), "mmap\nfault\nload = 1\nmunmap\n");
-        assertThat(CliRun.of("show", file).out()).contains("# Stopped at line 3: load gives 0");
+        assertThat(CliRun.of("show", file).out()).contains("# FAIL: line 3: load gives 0");
 
         Path html = directory.resolve("a.html");
         CliRun.of("show", file, "--html", html);
-        assertThat(html).content().contains("Stopped at line 3").doesNotContain("No failure");
+        assertThat(html).content().contains("FAIL: line 3").doesNotContain("No failure");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            PASS         | mte | mmap; fault; load = 0
+            FAIL         | mte | mmap; fault; load = 1
+            FAIL         | adi | mmap mte=yes; fault; stg tag=1; reclaim.add-to-swap; reclaim.unmap; munmap
+            INCONCLUSIVE | mte | mmap; fault; madvise advice=pageout
+            SKIP         | adi | profile save=writeback; mmap
+            """)
+    void givesTheVerdictOfReplay(String verdict, String design, String steps) throws IOException {
+        Path file = Files.writeString(directory.resolve("a.steps"), steps.replace("; ", "\n"));
+        assertThat(CliRun.of("replay", file, "--design", design, "--out", directory).out())
+                .contains("  " + verdict + ": ");
+        for (CliRun shown : List.of(
+                CliRun.of("show", file, "--design", design), CliRun.of("show", file, "--design", design, "--quiet"))) {
+            assertThat(shown.out().lines().toList().getLast()).startsWith("# " + verdict + ": ");
+            assertThat(shown.out().contains("No failure")).isEqualTo(verdict.equals("PASS"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"replay", "shrink"})
+    void shrinksAWrongResultToAFileThatFailsAgain(String command) throws IOException {
+        String steps = "mmap len=2 mte=yes; fault va=1; stg va=1 tag=2; fault; stg tag=6; fork; finish; ldg mm=B = 4";
+        Path shrunk = shrink(command, steps);
+        assertThat(Files.readAllLines(shrunk)).hasSize(2 + 4).last().isEqualTo("ldg mm=A va=v0 granule=0 = 4");
+        CliRun again = CliRun.of("replay", shrunk, "--out", directory);
+        assertThat(again.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(again.words()).contains("ldg gives 6");
+    }
+
+    @Test
+    void aShrunkFileStillStoresTheValueThatItExpects() throws IOException {
+        String steps = "mmap len=2 mte=yes; fault va=1; fault; stg tag=6; madvise advice=dontneed; finish; fault; ldg = 6";
+        assertThat(shrink("replay", steps)).content().contains("tag=6", "dontneed").doesNotContain("va=v1");
+    }
+
+    @Test
+    void shrinkTakesStepsThatDivergeAndHasNothingToDoForThoseThatPass() {
+        assertThat(CliRun.of("shrink", EXAMPLE, "--design", "adi", "--out", directory).code())
+                .isZero();
+        assertThat(directory).isDirectoryContaining("glob:**.cex");
+        assertThat(CliRun.of("shrink", EXAMPLE, "--out", directory).words()).contains("FAIL", "nothing to shrink");
+    }
+
+    private Path shrink(String command, String steps) throws IOException {
+        Path file = Files.writeString(directory.resolve("a.steps"), steps.replace("; ", "\n"));
+        Path out = directory.resolve("out");
+        CliRun result = CliRun.of(command, file, "--out", out);
+        assertThat(result.code()).as("%s", result).isEqualTo(command.equals("shrink") ? ExitCode.PASS : ExitCode.FAIL);
+        try (Stream<Path> written = Files.list(out)) {
+            return written.findFirst().orElseThrow();
+        }
     }
 }

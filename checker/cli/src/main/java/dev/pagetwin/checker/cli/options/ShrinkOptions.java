@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.explore.engine.Options;
-import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -23,7 +22,7 @@ import picocli.CommandLine.Parameters;
  * the file from {@link #input}, and then calls {@link #run}.
  */
 public final class ShrinkOptions {
-    @Parameters(paramLabel = "FILE", description = "The counterexample.")
+    @Parameters(paramLabel = "FILE", description = "The counterexample, or a step file that fails.")
     private Path file = Path.of("");
 
     @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: overwrite the input.")
@@ -68,8 +67,8 @@ public final class ShrinkOptions {
     public Target onDesign(@Nullable Design design) {
         // The explorer searches all shorter runs.
         Explorer explorer = exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null;
-        // Compare.STATE is only a placeholder: shrinking uses the comparison mode that the counterexample records.
-        return new DesignTarget(design, Compare.STATE, RandomCheck.Settings.DEFAULT, explorer);
+        // The comparison is for a step file. A counterexample records its own.
+        return new DesignTarget(design, new CompareOptions().of(design), RandomCheck.Settings.DEFAULT, explorer);
     }
 
     /**

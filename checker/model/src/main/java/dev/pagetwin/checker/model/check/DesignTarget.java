@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.guard.Watchdog;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -49,14 +52,22 @@ public record DesignTarget(
     }
 
     /**
-     * Shortens the counterexample in a file, provided that it still fails in the recorded way.
+     * Shortens a step file that fails, or a counterexample that still fails in the recorded way.
      *
      * @throws BadInput if the file is unreadable or malformed, its design is unknown, or its model is too large for an
      *     exhaustive search
      */
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        CexFile cexFile = CexFiles.read(file);
+        CexFiles.Input input = CexFiles.readUnparsed(file);
+        if (StepFileRunner.isStepFile(input)) {
+            if (exhaustive != null) {
+                throw new BadInput("--exhaustive: found the step file " + input.name() + ", expected a counterexample");
+            }
+            StepFileRunner runner = new StepFileRunner(design == null ? Designs.reference() : design, compare, context);
+            return Watchdog.watch(() -> runner.shrink(input));
+        }
+        CexFile cexFile = input.parseSteps();
         Counterexample cex = cexFile.counterexample();
         Design failingDesign = designToRun(cex, design);
         if (failingDesign == null) {

@@ -53,14 +53,19 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
             throw new BadInput(replayer.readErrors());
         }
         replayer.readErrors().forEach(context.errors());
-        boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
-        if (!failed) {
-            // If important parts of the design were not tested, this makes the verdict INCONCLUSIVE.
-            tests.addAll(DesignCoverage.resultsForUntestedParts(design));
-        }
+        tests = withUntestedParts(tests, design);
         boolean filesChooseDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
         String subject = filesChooseDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
         String tested = subject + " against the specification";
         return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));
+    }
+
+    /** Adds an INCONCLUSIVE result if nothing has failed, and important parts of the design were not tested. */
+    public static List<TestResult> withUntestedParts(List<TestResult> tests, Design design) {
+        List<TestResult> results = new ArrayList<>(tests);
+        if (tests.stream().noneMatch(TestResult::isNewFailure)) {
+            results.addAll(DesignCoverage.resultsForUntestedParts(design));
+        }
+        return results;
     }
 }

@@ -1,11 +1,18 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.model.cex.shrink.WrongResultShrinker;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -14,29 +21,22 @@ import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
-import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /**
  * Runs a <em>step file</em>, which is a hand-written list of steps, on a design and on the specification side by side.
  * The {@link Cleanup} follows: it finishes all calls, reads every page back and frees it, which can reveal a further
- * failure. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample.
+ * failure. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample. If
+ * only a line's expected result is wrong, the shrunk steps are written as a step file.
  */
 public final class StepFileRunner {
     private final Design design;
@@ -77,72 +77,74 @@ public final class StepFileRunner {
      */
     TestResult run(Path path, boolean isOnlyFile) {
         try {
-            return runSteps(
-                    path,
-                    StepFile.parse(path.toString(), CexFiles.readUnparsed(path).bytes()));
-        } catch (NotApplicable reason) {
-            return ModelVerdicts.judge(new Inapplicable(path.toString(), String.valueOf(reason.getMessage())));
-        } catch (CexException | BadInput e) {
+            CexFiles.Input input = CexFiles.readUnparsed(path);
+            return report(input.name(), StepFileOutcome.of(input, design, compare));
+        } catch (BadInput e) {
             if (isOnlyFile) {
-                throw new BadInput(String.valueOf(e.getMessage()).lines().toList());
+                throw e;
             }
             String.valueOf(e.getMessage()).lines().forEach(context.errors());
             return ModelVerdicts.judge(new UnusableFile(path.toString(), "the steps cannot be run"));
         }
     }
 
-    private TestResult runSteps(Path path, StepFile file) throws NotApplicable {
-        LiveRun run = file.boot(design, compare);
-        Transcript transcript = Transcript.startRecording(run);
-        LineResults lines = file.runIn(run);
-        if (run.hasFailed()) {
-            return shrinkAndWrite(path, run, /* notes= */ List.of());
+    /** For the command {@code shrink}, which passes if it has written a file that fails. */
+    RunResult shrink(CexFiles.Input input) {
+        TestResult replayed = report(input.name(), StepFileOutcome.of(input, design, compare));
+        Path file = replayed.counterexample();
+        TestResult test = replayed;
+        if (file != null) {
+            boolean stopped = context.stop().shouldStop();
+            String message = stopped ? "interrupted" : "shrunk, and still fails";
+            test = ModelVerdicts.judge(new Shrunk(file.toString(), /* finished= */ !stopped, message))
+                    .withCounterexample(file);
+        } else if (!replayed.isNewFailure() && !replayed.isSkipped()) {
+            test = ModelVerdicts.judge(
+                    new RecordedFailure(input.name(), /* reproduces= */ false, "nothing to shrink: no step fails"));
         }
-        String transcriptText = transcript.stopAndGetText();
-        List<Op> ownSteps = List.copyOf(run.ops());
-        // The notes start with the lines whose calls have returned an error.
-        List<String> notes = new ArrayList<>(lines.linesWithErrno());
-        List<String> unfinished = Finishing.unfinished(run.machine());
-        if (!unfinished.isEmpty()) {
-            notes.add("still in progress: " + String.join(", ", unfinished));
-        }
-
-        // Under a user's design, unused frames start with the highest tag, to expose a failure to clear their tags. If
-        // the file stores that same tag, a leftover tag looks correct, so warn the user.
-        int staleTag = run.machine().bounds().tags() - 1;
-        if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
-            notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
-        }
-        Cleanup.appendTo(run);
-        if (run.hasFailed()) {
-            return shrinkAndWrite(
-                    path,
-                    run,
-                    Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
-        }
-        // Run the file's steps once more, so that the user sees what the design prints.
-        Run.showOutput(file.bounds(design), design, compare, ownSteps);
-        return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.linesWithoutEffect(), notes))
-                .withDetail(transcriptText.indent(4));
+        return new RunResult(
+                List.of(test), List.of(), test.name() + ": " + test.message(), /* json= */ null, /* html= */ null);
     }
 
-    /** Whether a step has an argument named {@code tag} with this value. */
-    private static boolean storesTag(Op op, int tag) {
-        Op step = Raced.withoutRace(op);
-        return Ops.kindOf(step).args().stream()
-                .anyMatch(
-                        arg -> arg.name().equals("tag") && Integer.valueOf(tag).equals(arg.of(step)));
+    private TestResult report(String name, StepFileOutcome outcome) {
+        return switch (outcome) {
+            case StepFileOutcome.Skipped skipped -> skipped.result();
+            case StepFileOutcome.Diverged diverged -> shrinkAndWrite(name, diverged);
+            case StepFileOutcome.Agreed agreed -> {
+                LineResults.WrongResult wrong = agreed.taken().lines().wrongResult();
+                yield wrong == null
+                        ? agreed.result().withDetail(agreed.taken().transcript().indent(4))
+                        : shrinkAndWrite(name, agreed, wrong);
+            }
+        };
+    }
+
+    /** Writes a step file, since a counterexample cannot hold a claim. */
+    private TestResult shrinkAndWrite(String name, StepFileOutcome.Agreed agreed, LineResults.WrongResult wrong) {
+        Run shrunk = WrongResultShrinker.shrink(
+                agreed.bounds(), design, compare, agreed.run(), wrong.claimed(), context.stop());
+        String text = Transcript.withClaim(agreed.bounds(), shrunk, wrong.claimed());
+        String length = Phrases.count(shrunk.ops().size(), "step") + ", was "
+                + Phrases.count(agreed.run().ops().size(), "step");
+        TestResult test = agreed.result()
+                .withDetail((text + "# " + length).indent(4))
+                .withLocation(new TestResult.Location(name, wrong.line(), "Claim", List.of()));
+        Path file = context.out().resolve("wrong-result-" + Digest.of(text).substring(0, 8) + StepFile.EXTENSION);
+        return context.tryWrite(() -> Output.write(file, text)) ? test.withCounterexample(file) : test;
     }
 
     /** Shrinks a failed run, and writes its counterexample. */
-    private TestResult shrinkAndWrite(Path path, LiveRun run, List<String> notes) {
-        Run failed = run.replayFailure(design);
+    private TestResult shrinkAndWrite(String name, StepFileOutcome.Diverged diverged) {
+        Run failed = diverged.run();
+        List<String> notes = diverged.inCleanup()
+                ? Wrap.words("", "The steps of " + name + " fail in " + FailureResults.CLEANUP_EXPLANATION)
+                : List.of();
         // The shrinker needs a preset (a machine with a set of operations). Make one that has this file's machine, and
         // allows every operation.
         Preset preset = new Preset(
-                /* name= */ String.valueOf(path.getFileName()),
-                /* description= */ path.toString(),
-                run.machine().bounds(),
+                /* name= */ String.valueOf(Path.of(name).getFileName()),
+                /* description= */ name,
+                diverged.bounds(),
                 /* paths= */ Preset.OPTIONAL_PATHS,
                 /* disabled= */ Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.model.check.StepFileRunner;
+
 import dev.pagetwin.checker.cli.options.ShrinkOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -33,7 +35,9 @@ final class ShrinkCommand extends TargetCommand {
         target.chooseTarget(this, "--exhaustive");
         rejectOptions("with shrink", "--lcov", "--fail-under", "--no-functional-change");
         Path input = shrinking.input(this);
-        target.validateCounterexample(input);
+        if (target.bootsKernel() || !StepFileRunner.isStepFile(input)) {
+            target.validateCounterexample(input);
+        }
         return shrinking.run(this, input, this::open);
     }
 

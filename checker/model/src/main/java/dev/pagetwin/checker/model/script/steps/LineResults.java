@@ -41,7 +41,10 @@ public final class LineResults {
 
     private final List<String> linesWithoutEffect = new ArrayList<>();
     private final List<String> linesWithErrno = new ArrayList<>();
-    private @Nullable String wrongResult;
+    private @Nullable WrongResult wrongResult;
+
+    /** A line that has not given the result after its {@code =}. */
+    public record WrongResult(int line, Result claimed, String text) {}
 
     LineResults() {}
 
@@ -54,8 +57,9 @@ public final class LineResults {
         Result expected = step.expected();
         if (expected != null) {
             if (!expected.equals(result)) {
-                wrongResult = subject + " gives " + result.text() + " in the specification and the design, expected "
+                String text = subject + " gives " + result.text() + " in the specification and the design, expected "
                         + expected.text();
+                wrongResult = new WrongResult(step.line(), expected, text);
             }
         } else if (result instanceof Result.Failed) {
             linesWithErrno.add(subject + " " + result.text());
@@ -94,8 +98,7 @@ public final class LineResults {
         return stripped;
     }
 
-    /** Describes the line that has not given the result after its {@code =}; null if there is none. */
-    public @Nullable String wrongResult() {
+    public @Nullable WrongResult wrongResult() {
         return wrongResult;
     }
 

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.checker.model.twin.Run;
+
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.script.page.ModelPages;
@@ -45,11 +48,25 @@ public final class Transcript {
     private Transcript(LiveRun run) {
         this.run = run;
         this.twin = run.twin();
-        Bounds bounds = twin.machine().bounds();
-        text.append("bounds ").append(CexPrinter.formatBounds(bounds)).append('\n');
-        text.append("profile ")
-                .append(CexPrinter.formatProfile(bounds.profile()))
-                .append('\n');
+        text.append(settingsOf(twin.machine().bounds()));
+    }
+
+    private static String settingsOf(Bounds bounds) {
+        return "bounds " + CexPrinter.formatBounds(bounds) + "\nprofile " + CexPrinter.formatProfile(bounds.profile())
+                + "\n";
+    }
+
+    /** A step file with the steps of a run, whose last line expects {@code claimed}. */
+    public static String withClaim(Bounds bounds, Run run, Result claimed) {
+        StringBuilder file = new StringBuilder(settingsOf(bounds));
+        int last = run.ops().size() - 1;
+        for (int i = 0; i < last; i++) {
+            // A step file must announce a rejection.
+            Result result = run.results().get(i);
+            String expectation = result instanceof Result.Rejected ? " = " + result.text() : "";
+            file.append(OpText.of(run.ops().get(i)) + expectation + "\n");
+        }
+        return file + OpText.of(run.ops().get(last)) + " = " + claimed.text() + "\n";
     }
 
     /** Records each step of a run that has just begun, until {@link #stopAndGetText} is called. */

@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.checker.model.script.steps.LineResults;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.twin.NotApplicable;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.verdict.RunEvidence;
+import dev.pagetwin.checker.model.script.steps.TakenSteps;
+import dev.pagetwin.checker.common.result.TestResult;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** What a step file and its cleanup have shown. Both {@code replay} and {@code show} take their verdict from here. */
+public sealed interface StepFileOutcome {
+    /** The design does not support the file's machine. */
+    record Skipped(TestResult result) implements StepFileOutcome {}
+
+    /** The design has left the specification at the last step of {@code run}. */
+    record Diverged(Bounds bounds, Run run, boolean inCleanup) implements StepFileOutcome {}
+
+    /**
+     * The design has agreed with the specification, so the file's lines decide the result.
+     *
+     * @param run the file's steps up to its first wrong result, without the cleanup
+     */
+    record Agreed(Bounds bounds, Run run, TakenSteps taken, TestResult result) implements StepFileOutcome {}
+
+    /**
+     * Runs a step file and the cleanup.
+     *
+     * @throws BadInput if the file is malformed, or a step is not possible
+     */
+    static StepFileOutcome of(CexFiles.Input input, Design design, Compare compare) {
+        TakenSteps taken;
+        try {
+            taken = TakenSteps.parseAndRunIfApplicable(input.name(), input.bytes(), design, compare);
+        } catch (NotApplicable reason) {
+            return new Skipped(
+                    ModelVerdicts.judge(new Inapplicable(input.name(), String.valueOf(reason.getMessage()))));
+        }
+        LiveRun run = taken.run();
+        Bounds bounds = run.machine().bounds();
+        if (run.hasFailed()) {
+            return new Diverged(bounds, run.replayFailure(design), /* inCleanup= */ false);
+        }
+        Run ownSteps = run.recorded();
+        List<String> notes = notesOn(taken);
+        Cleanup.appendTo(run);
+        if (run.hasFailed()) {
+            return new Diverged(bounds, run.replayFailure(design), /* inCleanup= */ true);
+        }
+        // Run the file's steps once more, so that the user sees what the design prints.
+        Run.showOutput(bounds, design, compare, ownSteps.ops());
+        LineResults.WrongResult wrong = taken.lines().wrongResult();
+        TestResult result = ModelVerdicts.judge(new RunEvidence.Agreed(
+                input.name(), wrong == null ? null : wrong.text(), taken.lines().linesWithoutEffect(), notes));
+        return new Agreed(bounds, ownSteps, taken, result);
+    }
+
+    private static List<String> notesOn(TakenSteps taken) {
+        LiveRun run = taken.run();
+        List<String> notes = new ArrayList<>(taken.lines().linesWithErrno());
+        List<String> unfinished = Finishing.unfinished(run.machine());
+        if (!unfinished.isEmpty()) {
+            notes.add("still in progress: " + String.join(", ", unfinished));
+        }
+        // Under a user's design, unused frames start with the highest tag, to expose a failure to clear their tags.
+        int staleTag = run.machine().bounds().tags() - 1;
+        if (run.ops().stream().anyMatch(op -> storesTag(op, staleTag))) {
+            notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
+        }
+        return notes;
+    }
+
+    private static boolean storesTag(Op op, int tag) {
+        Op step = Raced.withoutRace(op);
+        return Ops.kindOf(step).args().stream()
+                .anyMatch(
+                        arg -> arg.name().equals("tag") && Integer.valueOf(tag).equals(arg.of(step)));
+    }
+}
