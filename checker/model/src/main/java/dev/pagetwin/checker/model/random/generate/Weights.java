@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.spec.state.Va;
+
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Ends;
 import dev.pagetwin.spec.op.Op;
@@ -84,14 +86,13 @@ public final class Weights {
      * Whether some value of this argument counts as an injected failure. There are three such arguments:
      *
      * <ul>
-     *   <li>A page or slot that may be null. Null means that none is free. The nullable destination of mremap counts
-     *       too, although null there only means "resize in place".
+     *   <li>A page or slot that may be null. Null means that none is free. A null address only means "resize in place".
      *   <li>An {@code Op.Alloc}, which says which of the step's memory allocations fail.
      *   <li>The boolean {@code busy}. True means that another task holds a reference to the folio.
      * </ul>
      */
     static boolean canInjectFailure(OpKind.Arg arg) {
-        return arg.nullable() || arg.type() == Op.Alloc.class || arg.name().equals("busy");
+        return (arg.nullable() && arg.type() != Va.class) || arg.type() == Op.Alloc.class || arg.name().equals("busy");
     }
 
     /** The default weight of an operation, at least 1. */

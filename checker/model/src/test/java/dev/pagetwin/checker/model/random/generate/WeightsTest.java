@@ -1,0 +1,20 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.vma.Mremap;
+import org.junit.jupiter.api.Test;
+
+class WeightsTest {
+    @Test
+    void aMissingPageIsAnInjectedFailureButAnMremapInPlaceIsNot() {
+        assertThat(Weights.injectsFailure(new Fault(MmId.of(0), Va.of(0), /* write= */ true, /* page= */ null)))
+                .isTrue();
+        assertThat(Weights.injectsFailure(new Mremap(MmId.of(0), Va.of(0), 1, 2, /* to= */ null)))
+                .isFalse();
+    }
+}
