@@ -58,7 +58,8 @@ final class CounterexampleUpdater {
         if (old != null && Counterexamples.print(written).equals(old.text())) {
             return "unchanged";
         }
-        CexFiles.write(file(bug), written);
+        // --bless asks for this very file.
+        Output.write(file(bug), Counterexamples.print(written));
         if (old == null) {
             return "written";
         }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.common.result.Output;
+
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -97,8 +99,8 @@ final class HuntCommand extends Command {
     @Override
     public Integer call() {
         stopGracefullyOnSignal();
-        // These two options come with the Reports mixin, but make no sense for this command.
-        rejectOptions("with hunt", "--baseline", "--bisect");
+        // These options come with the Reports mixin, but make no sense for this command.
+        rejectOptions("with hunt", "--baseline", "--record-baseline", "--bisect");
         List<SeededBug> bugs = selectedBugs();
         // reports.run calls the lambda with a progress display, writes the reports, and returns the exit code.
         return reports.run(
@@ -188,7 +190,7 @@ final class HuntCommand extends Command {
         if (directory == null) {
             return null;
         }
-        Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
+        Path file = Output.freeName(directory.resolve(bug.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
         boolean wasWritten = tryWriteCounterexample(file, cex, reports.json());
         return wasWritten ? file : null;
     }

@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.FileArguments;
+import dev.pagetwin.checker.common.result.Inputs;
+import java.util.Objects;
+import dev.pagetwin.checker.cli.options.Reports;
+
+import picocli.CommandLine.ParseResult;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.cli.options.Terminal;
@@ -56,13 +62,14 @@ public final class Main {
         // The top-level command, which holds the global options, and collects errors in writing files.
         Pagetwin root = new Pagetwin(interrupt);
         CommandLine parser =
-                configure(Commands.parser(root, args), root).setOut(out).setErr(err);
+                configure(Commands.parser(root, args), root, args).setOut(out).setErr(err);
         try {
             // Reject the syntax of an older version, and "pagetwin linux" if this jar was built without it.
             String spellingError = OldSpellings.findError(
                     List.of(args), parser.getSubcommands().keySet());
             if (spellingError != null) {
                 err.println("pagetwin: " + Output.oneLine(spellingError));
+                Reports.writeWithoutResult(args, spellingError);
                 return ExitCode.BAD_INPUT;
             }
             int code = parser.execute(args);
@@ -74,6 +81,7 @@ public final class Main {
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
             root.outputErrors().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
+            Reports.writeWithoutResult(args, e.toString());
             return reportUnexpected(root, err, e);
         } finally {
             out.flush();
@@ -81,16 +89,39 @@ public final class Main {
         }
     }
 
-    private static CommandLine configure(CommandLine parser, Pagetwin root) {
+    private static CommandLine configure(CommandLine parser, Pagetwin root, String[] args) {
         parser.setColorScheme(Help.defaultColorScheme(Terminal.usesColours() ? Help.Ansi.ON : Help.Ansi.OFF));
         // If this jar was built without "pagetwin linux", the help still mentions it in a footer.
         if (!parser.getSubcommands().containsKey(OldSpellings.LINUX)) {
             parser.getCommandSpec().usageMessage().footer("", OldSpellings.LINUX_FOOTER);
         }
         parser.setUsageHelpWidth(Wrap.WIDTH);
-        parser.setParameterExceptionHandler((e, _) -> reportBadUsage(e));
-        parser.setExecutionExceptionHandler((e, command, _) -> reportError(root, command.getErr(), e));
+        parser.setParameterExceptionHandler((e, _) -> {
+            Reports.writeWithoutResult(args, usageError(e));
+            return reportBadUsage(e);
+        });
+        parser.setExecutionExceptionHandler((e, command, _) -> {
+            Reports.writeWithoutResult(args, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+            return reportError(root, command.getErr(), e);
+        });
+        parser.setExecutionStrategy(parsed -> execute(parsed, args));
         return parser;
+    }
+
+    private static int execute(ParseResult parsed, String[] args) {
+        Integer codeOfHelp = CommandLine.executeHelpRequest(parsed);
+        if (codeOfHelp != null) {
+            return codeOfHelp;
+        }
+        FileArguments files = new FileArguments(parsed);
+        try (Inputs _ = Inputs.protect(files.inputs())) {
+            files.checkOutputs();
+            // If the process is killed, no report of an earlier run may be left.
+            Reports.writeWithoutResult(args, Reports.UNFINISHED);
+            return new CommandLine.RunLast().execute(parsed);
+        } catch (BadInput e) {
+            throw new CommandLine.ExecutionException(parsed.commandSpec().commandLine(), e.toString(), e);
+        }
     }
 
     private static int reportBadUsage(ParameterException e) {

@@ -1,12 +1,13 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -82,7 +83,7 @@ final class ReviewSession implements AutoCloseable {
     void writeCounterexample(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && counterexampleDirectory != null) {
-            Path file = counterexampleDirectory.resolve(cex.id() + Counterexamples.EXTENSION);
+            Path file = CexOutput.fileIn(counterexampleDirectory, cex);
             command.tryWriteCounterexample(file, cex, json);
         }
     }

@@ -70,14 +70,17 @@ final class SpecCommand extends Command {
     private void writeSite(Path site) {
         Output.checkWritable(site);
         Path index = site.resolve(SpecSite.INDEX);
-        // Refuse to overwrite the index page of another web site.
-        if (Files.isRegularFile(index) && !SpecSite.isIndex(read(index))) {
-            throw new BadInput(index + ": exists, and was not written by pagetwin spec");
-        }
+        Output.checkFree(index);
         try (ProgressReporter progress = progressReporter("spec")) {
             Map<String, String> files = SpecSite.files(progress);
-            files.keySet().forEach(name -> Output.checkWritableFile("spec", site.resolve(name)));
-            files.forEach((name, text) -> Output.write(site.resolve(name), text));
+            for (Map.Entry<String, String> entry : files.entrySet()) {
+                Path file = site.resolve(entry.getKey());
+                Output.checkWritableFile("spec", file);
+                if (!Output.freeName(file, entry.getValue()).equals(file)) {
+                    Output.checkFree(file);
+                }
+            }
+            files.forEach((name, text) -> Output.writeOwn(site.resolve(name), text));
         }
         reportWritten(index);
     }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.cli;
 
+import java.nio.charset.StandardCharsets;
+
+import java.io.RandomAccessFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -29,7 +32,7 @@ class BaselineTest {
         Path known = temp.resolve("known.txt");
         Path ktap = temp.resolve("out.ktap");
         Object[] replay = {"replay", BUG, "--design", BROKEN, "--baseline", known, "--ktap", ktap, "--html", temp};
-        assertThat(CliRun.of(replay).code()).as("the first run records").isZero();
+        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--record-baseline", known).code()).isZero();
         assertThat(Files.readAllLines(known)).hasSize(2).last().asString().startsWith(BUG + ": at step 10");
         assertThat(CliRun.of(replay).code()).isZero();
         assertThat(ktap).content().startsWith("KTAP version 1\n1..1\n").contains("\nok 1 ", "# SKIP known failure");
@@ -37,6 +40,37 @@ class BaselineTest {
         Files.writeString(known, BUG + ": another failure\n");
         assertThat(CliRun.of(replay).code()).isEqualTo(ExitCode.FAIL);
         assertThat(ktap).content().contains("\nnot ok 1 ");
+    }
+
+    @Test
+    void aBaselineThatDoesNotExistIsBadInput() {
+        Path typo = temp.resolve("knwon.txt");
+        CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--baseline", typo);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("--record-baseline " + typo);
+        assertThat(typo).doesNotExist();
+    }
+
+    @Test
+    void aBaselineMayBeSavedOnWindows() throws IOException {
+        Path known = temp.resolve("known.txt");
+        CliRun.of("replay", BUG, "--design", BROKEN, "--record-baseline", known);
+        String text = Files.readAllLines(known).getLast() + "\r\n";
+        Files.writeString(known, "\ufeff" + text);
+        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--baseline", known).code()).isZero();
+        Files.writeString(known, text, StandardCharsets.UTF_16);
+        assertThat(CliRun.of("replay", BUG, "--baseline", known).err()).hasLineCount(1).contains("UTF-16");
+    }
+
+    @Test
+    void aHugeBaselineIsRefusedByItsSize() throws IOException {
+        Path huge = temp.resolve("huge.txt");
+        try (RandomAccessFile sparse = new RandomAccessFile(huge.toFile(), "rw")) {
+            sparse.setLength(1 << 30);
+        }
+        CliRun result = CliRun.of("replay", BUG, "--baseline", huge);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("at most 4 MiB");
     }
 
     private CliRun check(String... more) {
@@ -63,7 +97,7 @@ class BaselineTest {
     void aKnownFailureDoesNotEndTheSearch() throws IOException {
         CliRun.committed(temp, "fork-keeps-write");
         Path known = temp.resolve("known.txt");
-        check("--baseline=" + known);
+        check("--record-baseline=" + known);
         assertThat(check("--baseline=" + known).words()).contains("20,000 random steps", "PASS: ", " known)");
         assertThat(check("--threads=2", "--baseline=" + known).words())
                 .contains("20,000 random steps", "PASS: ", " known)");
@@ -74,14 +108,14 @@ class BaselineTest {
     @Test
     void aSearchCutShortByAKnownFailureDoesNotPass() {
 
-        assertThat(CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--baseline", temp.resolve("b"))
+        assertThat(CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--record-baseline", temp.resolve("b"))
                         .code())
                 .isEqualTo(ExitCode.INCONCLUSIVE);
     }
 
     @Test
     void bisectNeverRecordsABaseline() {
-        CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--bisect", "--baseline", temp.resolve("typo"));
+        CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--bisect", "--record-baseline", temp.resolve("typo"));
         assertThat(result.code()).isEqualTo(2);
         assertThat(temp.resolve("typo")).doesNotExist();
     }

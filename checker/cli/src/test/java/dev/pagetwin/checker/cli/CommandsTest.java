@@ -222,8 +222,8 @@ class CommandsTest {
     @Test
     void shrinkKeepsAMinimalCounterexample() throws IOException {
         CliRun.committed(temp, FAST.get(0));
-        Path file = temp.resolve(FAST.get(0) + ".cex");
-        CliRun.of("shrink", file);
+        Path file = temp.resolve("first").resolve(FAST.get(0) + ".cex");
+        CliRun.of("shrink", temp.resolve(file.getFileName()), "--out", file.getParent());
         String text = Files.readString(file);
         CliRun result = CliRun.of("shrink", file);
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
@@ -247,7 +247,7 @@ class CommandsTest {
         Path file = temp.resolve("unuse-restore-skips-prot-none.cex");
         Files.writeString(file, Counterexamples.print(longer.withImpact(cex.impact())));
         assertThat(CliRun.of("shrink", file).code()).isEqualTo(ExitCode.PASS);
-        Counterexample shrunk = Counterexamples.load(file);
+        Counterexample shrunk = Counterexamples.load(temp.resolve("unuse-restore-skips-prot-none-shrunk.cex"));
         assertThat(shrunk.steps()).hasSameSizeAs(cex.steps());
         assertThat(shrunk.impact()).isEqualTo(cex.impact());
     }

@@ -1,10 +1,11 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.common.host.AtomicFile;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.CexOutput;
+
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
@@ -13,8 +14,6 @@ import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,22 +44,22 @@ final class FailureReport {
         RecordedRun recording = RecordedRun.of(cex, design);
         // Replay them once more, to show on standard error what the design itself prints in these steps.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
-        Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
-        Path page = file.resolveSibling(cex.id() + ".html");
+        Path file = CexOutput.fileIn(directory, cex).toAbsolutePath();
+        Path page = Output.freeName(file.resolveSibling(cex.id() + ".html"));
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(cex, recording, design));
         lines.add("");
         lines.addAll(CexText.steps(cex, recording));
         lines.add("");
         try {
-            Counterexamples.save(file, cex);
+            CexOutput.write(file, cex);
             String replayCommand = ReplayCommands.forCexFile(cex, design, file.toString());
             String html =
                     CexPage.ofFailure(cex, recording, design, replayCommand).html();
-            AtomicFile.write(page, html.getBytes(StandardCharsets.UTF_8));
+            Output.writeOwn(page, html);
             lines.addAll(FailureAdvice.nextStepLines(cex, design, file));
             lines.add("written to " + file + ", with a report in " + page.getFileName());
-        } catch (IOException e) {
-            lines.add("cannot write to " + directory + ": " + Output.reason(e));
+        } catch (BadInput e) {
+            lines.addAll(e.lines());
         }
         return lines;
     }

@@ -413,7 +413,7 @@ class LockstepChainsTest {
     @Test
     void aFailureIsShownEvenIfItsFileCannotBeWritten() throws Exception {
         Files.createFile(temp.resolve("out"));
-        assertThat(run(buggy(PRESET)).failure()).contains("step 4 breaks", "cannot write to", "mmap");
+        assertThat(run(buggy(PRESET)).failure()).contains("step 4 breaks", "cannot be written", "mmap");
     }
 
     @Test

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.cli.options;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -7,7 +9,6 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.PrintWriter;
@@ -98,7 +99,7 @@ public abstract class Command implements Callable<Integer> {
      * The counterexample is then printed so that it is not lost, except when the output is JSON.
      */
     public boolean tryWriteCounterexample(Path file, Counterexample cex, boolean json) {
-        boolean written = root().tryWrite(() -> CexFiles.write(file, cex));
+        boolean written = root().tryWrite(() -> CexOutput.write(file, cex));
         if (!written && !json) {
             out().println(Counterexamples.print(cex));
         }

@@ -26,7 +26,7 @@ public record OptionGroups(List<Group> groups) {
     /** The options of {@link Reports}, and the others that concern the output. */
     public static final Group REPORTS = new Group(
             "Verdict and reports",
-            "--baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
+            "--baseline --record-baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
 
     /** The groups for the commands that test the Java model, as opposed to those of {@code pagetwin linux}. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(

@@ -1,5 +1,18 @@
 package dev.pagetwin.checker.cli.options;
 
+import java.util.ArrayList;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import java.io.IOException;
+import java.io.InputStream;
+import dev.pagetwin.checker.common.result.InputText;
+import dev.pagetwin.checker.common.result.Inputs;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import dev.pagetwin.checker.common.report.RunPage;
+
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.JunitXml;
 import dev.pagetwin.checker.common.report.Ktap;
@@ -35,18 +48,27 @@ import picocli.CommandLine.Option;
  * <ol>
  *   <li>checks that the outputs are writable, and reads the baseline;
  *   <li>runs the work with a progress display, and marks the known failures in its result;
- *   <li>writes the report files and, unless interrupted, records the baseline if that file does not exist yet;
+ *   <li>writes the report files and, unless interrupted, records the baseline if that is requested;
  *   <li>prints the result, and returns the exit code.
  * </ol>
  */
 public final class Reports {
     private static final Path CURRENT_DIRECTORY = Path.of("");
 
-    @Option(
-            names = "--baseline",
-            paramLabel = "FILE",
-            description = "Accept the failures listed in FILE. If it does not exist, record them there.")
+    /** The message of a report whose run has ended with neither a result nor an error, or is still going on. */
+    public static final String UNFINISHED = "the run has not finished";
+
+    /** So many characters at the start of a report tell its format, as in "KTAP version". */
+    private static final int FORMAT_LENGTH = 12;
+
+    @Option(names = "--baseline", paramLabel = "FILE", description = "Accept the failures listed in FILE.")
     private @Nullable Path baseline;
+
+    @Option(
+            names = "--record-baseline",
+            paramLabel = "FILE",
+            description = "Accept every failure, and list them in FILE for --baseline.")
+    private @Nullable Path recordedBaseline;
 
     @Option(
             names = "--bisect",
@@ -96,6 +118,8 @@ public final class Reports {
         command.stopGracefullyOnSignal();
         checkWritable(out);
         String name = command.name();
+        // With --watch, the reports are still those of the last round.
+        writeWithoutResult(name, UNFINISHED);
         Baseline knownFailures = readBaseline(command);
         RunContext context;
         RunResult result;
@@ -116,8 +140,10 @@ public final class Reports {
             result = knownFailures.markKnownFailures(runCatchingReferenceBugs(work, context));
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
             wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict();
-        } catch (BadInput | Unsupported e) {
-            if (!bisect) {
+        } catch (RuntimeException | Error e) {
+            // With --watch or --bisect, the error does not reach Main.
+            writeWithoutResult(name, Objects.requireNonNullElse(e.getMessage(), UNFINISHED));
+            if (!bisect || !(e instanceof BadInput || e instanceof Unsupported)) {
                 throw e;
             }
             // Tell git bisect to skip this commit, since it cannot be tested.
@@ -126,9 +152,9 @@ public final class Reports {
         }
         RunReport report = new RunReport(name, wasInterrupted ? result.interrupted() : result);
         writeReports(report, context);
-        // An interrupted run may have missed failures, so it must not become the baseline.
-        if (!wasInterrupted) {
-            recordBaselineIfNew(command, result, context);
+        // A run that was interrupted, or could not read a test, may have missed failures.
+        if (!wasInterrupted && !command.root().hasWriteErrors()) {
+            recordBaseline(command, result, context);
         }
         print(command, report);
         return exitCode(command, report);
@@ -143,26 +169,34 @@ public final class Reports {
         if (out != null) {
             Output.checkWritable(out);
         }
-        if (html != null) {
-            Output.checkWritable(html);
+        Path directory = html;
+        if (directory != null) {
+            Output.checkWritable(directory);
+            Output.checkFree(directory.resolve(RunPage.FILE));
         }
         Output.checkWritableFile("--junit-xml", junit);
         Output.checkWritableFile("--ktap", ktap);
         Output.checkWritableFile("--sarif", sarif);
-        Path file = baseline;
-        // An existing baseline is only read, so it need not be writable.
-        if (file != null && !Files.isRegularFile(file)) {
-            Output.checkWritableFile("--baseline", file);
-        }
+        Output.checkWritableFile("--record-baseline", recordedBaseline);
     }
 
-    /** Reads the file of {@code --baseline}. Without that option, no failure is known. */
     private Baseline readBaseline(Command command) {
-        Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        if (bisect && knownFailures.isBeingRecorded()) {
-            throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
+        if (recordedBaseline != null) {
+            for (String option : List.of("--baseline", "--bisect", "--watch")) {
+                if (command.commandLine().getParseResult().hasMatchedOption(option)) {
+                    throw new BadInput("--record-baseline: cannot be combined with " + option);
+                }
+            }
+            return Baseline.RECORDING;
         }
-        return knownFailures;
+        Path file = baseline;
+        if (file == null) {
+            return Baseline.NONE;
+        }
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            Output.checkWritableFile("--baseline", file); // says what it is instead
+        }
+        return command.readBaseline(file);
     }
 
     /**
@@ -173,39 +207,98 @@ public final class Reports {
         return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
     }
 
-    private static void printError(Command command, Exception error) {
+    private static void printError(Command command, Throwable error) {
         String message = String.valueOf(error.getMessage());
         message.lines().forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
     }
 
-    /** Writes each report file that an option asks for. */
     private void writeReports(RunReport report, RunContext context) {
-        String suite = "pagetwin " + report.command();
-        List<TestResult> tests = report.result().tests();
-        writeIfRequested(junit, () -> JunitXml.render(suite, tests), context);
-        writeIfRequested(ktap, () -> Ktap.render(tests), context);
-        writeIfRequested(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n", context);
+        reportFiles(report).forEach((file, text) -> context.tryWrite(() -> Output.write(file, text.get())));
         if (html != null) {
             report.writeHtml(html, context);
         }
     }
 
-    /** Writes one report. The file is null if its option was not given. */
-    private static void writeIfRequested(@Nullable Path file, Supplier<String> text, RunContext context) {
-        if (file != null) {
-            context.tryWrite(() -> Output.write(file, text.get()));
+    /** The text of each requested report, except for HTML. */
+    private Map<Path, Supplier<String>> reportFiles(RunReport report) {
+        String suite = "pagetwin " + report.command();
+        List<TestResult> tests = report.result().tests();
+        Map<Path, Supplier<String>> files = new LinkedHashMap<>();
+        if (junit != null) {
+            files.put(junit, () -> JunitXml.render(suite, tests));
+        }
+        if (ktap != null) {
+            files.put(ktap, () -> Ktap.render(tests));
+        }
+        if (sarif != null) {
+            files.put(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n");
+        }
+        return files;
+    }
+
+    /**
+     * Makes the reports that a command line asks for say why there is no result. The command line may be wrong in any
+     * way.
+     */
+    public static void writeWithoutResult(String[] args, String message) {
+        Reports reports = new Reports();
+        CommandLine parser = new CommandLine(reports).setUnmatchedArgumentsAllowed(true);
+        parser.getCommandSpec().parser().collectErrors(true).overwrittenOptionsAllowed(true);
+        List<String> otherWords;
+        try {
+            otherWords = parser.parseArgs(args).unmatched();
+        } catch (CommandLine.PicocliException _) {
+            // An @FILE cannot be read, which the command's own parser reports.
+            return;
+        }
+        // Any other word may be an input.
+        List<Path> inputs = new ArrayList<>();
+        otherWords.forEach(word -> inputs.addAll(FileArguments.paths(word.replaceFirst("^--[\\w-]+=", ""))));
+        inputs.removeIf(Files::isDirectory);
+        if (reports.baseline != null) {
+            inputs.add(reports.baseline);
+        }
+        int nameLength = otherWords.indexOf("linux") == 0 ? 2 : 1;
+        try (Inputs _ = Inputs.protect(inputs)) {
+            reports.writeWithoutResult(otherWords.stream().limit(nameLength).collect(Collectors.joining(" ")), message);
         }
     }
 
-    /** Writes this run's failures to the file of {@code --baseline}, if that file did not exist before. */
-    private void recordBaselineIfNew(Command command, RunResult result, RunContext context) {
-        Path file = baseline;
-        boolean isNewBaseline = context.baseline().isBeingRecorded();
-        if (file == null || !isNewBaseline) {
+    private void writeWithoutResult(String name, String message) {
+        if (junit == null && ktap == null && sarif == null && html == null) {
             return;
         }
-        boolean wasWritten = context.tryWrite(() -> Baseline.write(file, result));
-        if (wasWritten) {
+        TestResult error = TestResult.of("run", Verdict.INCONCLUSIVE, Output.oneLine(message));
+        RunReport report = new RunReport(name, new RunResult(List.of(error), List.of()));
+        reportFiles(report).forEach((file, text) -> replaceReport(file, text.get(), Output::write));
+        Path place = html;
+        if (place != null && Files.isDirectory(place)) {
+            replaceReport(place.resolve(RunPage.FILE), report.indexHtml(Map.of()), Output::writeOwn);
+        } else if (place != null && Files.isRegularFile(place)) {
+            // The --html of show names a file.
+            replaceReport(place, report.indexHtml(Map.of()), Output::writeOwn);
+        }
+    }
+
+    /** Spares a file of another format: in {@code replay --ktap a.cex}, the user has only left out a word. */
+    private static void replaceReport(Path file, String text, BiConsumer<Path, String> writer) {
+        try {
+            if (Files.isRegularFile(file)) {
+                try (InputStream in = Files.newInputStream(file)) {
+                    if (!text.startsWith(InputText.decode(in.readNBytes(FORMAT_LENGTH)))) {
+                        return;
+                    }
+                }
+            }
+            writer.accept(file, text);
+        } catch (IOException | BadInput _) {
+            // checkWritable reports this, unless there is an earlier error.
+        }
+    }
+
+    private void recordBaseline(Command command, RunResult result, RunContext context) {
+        Path file = recordedBaseline;
+        if (file != null && context.tryWrite(() -> Baseline.write(file, result))) {
             command.err().println(file + ": new baseline written; every failure of this run counts as known");
         }
     }

@@ -25,7 +25,7 @@ public final class ShrinkOptions {
     @Parameters(paramLabel = "FILE", description = "The counterexample, or a step file that fails.")
     private Path file = Path.of("");
 
-    @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: overwrite the input.")
+    @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: that of FILE, as NAME-shrunk.cex.")
     private @Nullable Path out;
 
     @Option(
@@ -49,7 +49,7 @@ public final class ShrinkOptions {
      * @throws BadInput if an option does not apply, or if the file is {@code -} (stdin) and {@code --out} is missing
      */
     public Path input(Command command) {
-        command.rejectOptions("with shrink", "--baseline", "--bisect");
+        command.rejectOptions("with shrink", "--baseline", "--record-baseline", "--bisect");
         if (!exhaustive) {
             command.rejectOptions("without --exhaustive", "--threads");
         }

@@ -61,11 +61,6 @@ public final class SpecSite {
         return site.pages.contentByPath();
     }
 
-    /** Whether a text is the {@link #INDEX} of this site, in any version. */
-    public static boolean isIndex(String html) {
-        return html.contains("<title>" + TITLE + "</title>");
-    }
-
     /** Adds the state diagrams, and says how their arrows were found in the model and on Linux. */
     private void addDiagrams() {
         indexData.put(

@@ -51,7 +51,6 @@ class SpecPagesTest {
         Map<String, String> files = SpecSite.files(Progress.NONE);
 
         SiteLinks.assertComplete(files);
-        assertThat(SpecSite.isIndex(files.get(SpecSite.INDEX))).isTrue();
         assertClaimsNothingAboutLinux(files);
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
                 .isEqualTo(RuleSource.fileText("Fork"));
@@ -69,7 +68,7 @@ class SpecPagesTest {
         Path index = Files.writeString(directory.resolve(SpecSite.INDEX), "<title>Mine</title>");
         CliRun result = CliRun.of("spec", directory);
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(result.err()).hasLineCount(1).contains("was not written by pagetwin spec");
+        assertThat(result.err()).hasLineCount(1).contains("is not pagetwin's unchanged output");
         assertThat(index).hasContent("<title>Mine</title>");
     }
 

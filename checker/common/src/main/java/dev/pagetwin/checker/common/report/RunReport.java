@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.common.report;
 
+import java.util.function.BiConsumer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -25,6 +31,8 @@ import java.util.function.Supplier;
 public record RunReport(String command, RunResult result) {
     /** The limit for each list of tests in the short report. One bug usually fails many tests in the same way. */
     private static final int MAX_TESTS_SHOWN = 3;
+
+    private static final Pattern LINK = Pattern.compile("(?<=href=\")[^\"]+");
 
     /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
     public List<String> longText(Colours colours, boolean quiet) {
@@ -114,22 +122,28 @@ public record RunReport(String command, RunResult result) {
 
     /** Writes {@code index.html} to the directory, and also each test's HTML page and counterexample, if any. */
     public void writeHtml(Path directory, RunContext context) {
+        Map<String, String> actualNames = new HashMap<>();
+        BiConsumer<String, String> writer = (name, text) -> {
+            Path file = Output.freeName(directory.resolve(name), text);
+            Output.writeOwn(file, text);
+            actualNames.put(name, String.valueOf(file.getFileName()));
+        };
         for (TestResult test : result.tests()) {
             Supplier<String> html = test.html();
             Path file = test.counterexample();
             if (html != null) {
-                context.tryWrite(() -> Output.write(directory.resolve(pageFileName(test)), html.get()));
+                context.tryWrite(() -> writer.accept(pageFileName(test), html.get()));
             }
             if (file != null) {
-                context.tryWrite(() -> copy(file, directory));
+                context.tryWrite(() -> writer.accept(String.valueOf(file.getFileName()), read(file)));
             }
         }
-        context.tryWrite(() -> Output.write(directory.resolve(RunPage.FILE), indexHtml()));
+        context.tryWrite(() -> Output.writeOwn(directory.resolve(RunPage.FILE), indexHtml(actualNames)));
     }
 
-    private static void copy(Path file, Path directory) {
+    private static String read(Path file) {
         try {
-            Output.write(directory.resolve(String.valueOf(file.getFileName())), Files.readString(file));
+            return Files.readString(file);
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
@@ -140,17 +154,26 @@ public record RunReport(String command, RunResult result) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
-    /** The HTML of {@code index.html}. The default is a table of the tests, but a result may bring its own renderer. */
-    private String indexHtml() {
+    /**
+     * The HTML of {@code index.html}. The default is a table of the tests, but a result may bring its own renderer.
+     *
+     * @param actualNames for the usual name of each linked file, the name that it has got
+     */
+    public String indexHtml(Map<String, String> actualNames) {
         Function<VerdictLine, String> customRenderer = result.html();
-        return customRenderer == null ? defaultIndexHtml() : customRenderer.apply(result.verdictLine());
+        String html =
+                customRenderer == null ? defaultIndexHtml(actualNames) : customRenderer.apply(result.verdictLine());
+        return LINK.matcher(html)
+                .replaceAll(link ->
+                        Matcher.quoteReplacement(actualNames.getOrDefault(link.group(), link.group())));
     }
 
-    private String defaultIndexHtml() {
+    private String defaultIndexHtml(Map<String, String> actualNames) {
         List<List<String>> rows = new ArrayList<>();
         for (TestResult test : result.tests()) {
             boolean hasOwnPage = test.html() != null;
-            rows.add(List.of(test.name(), test.text(), hasOwnPage ? "see " + pageFileName(test) : test.detail()));
+            String page = actualNames.getOrDefault(pageFileName(test), pageFileName(test));
+            rows.add(List.of(test.name(), test.text(), hasOwnPage ? "see " + page : test.detail()));
         }
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
         sections.add(new RunPage.Section(

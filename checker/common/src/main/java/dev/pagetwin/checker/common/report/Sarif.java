@@ -48,7 +48,16 @@ public final class Sarif {
 
     private record Log(@SerializedName("$schema") String schema, String version, List<Run> runs) {}
 
-    private record Run(Tool tool, AutomationDetails automationDetails, String columnKind, List<Result> results) {}
+    private record Run(
+            Tool tool,
+            AutomationDetails automationDetails,
+            String columnKind,
+            List<Result> results,
+            @Json.OmitNull @Nullable List<Invocation> invocations) {}
+
+    private record Invocation(boolean executionSuccessful, List<Notification> toolExecutionNotifications) {}
+
+    private record Notification(String level, Message message) {}
 
     private record Tool(Driver driver) {}
 
@@ -111,8 +120,18 @@ public final class Sarif {
                 new Tool(new Driver("pagetwin", rules)),
                 new AutomationDetails(command.replace(' ', '/') + "/"),
                 "unicodeCodePoints",
-                results);
+                results,
+                failedInvocation(tests));
         return new Log(SCHEMA, "2.1.0", List.of(run));
+    }
+
+    /** Says why a run has no result, or else its empty log would read as a pass. */
+    private static @Nullable List<Invocation> failedInvocation(List<TestResult> tests) {
+        if (tests.size() != 1 || !tests.getFirst().isInconclusive() || !tests.getFirst().name().equals("run")) {
+            return null;
+        }
+        Notification error = new Notification("error", new Message(tests.getFirst().message()));
+        return List.of(new Invocation(/* executionSuccessful= */ false, List.of(error)));
     }
 
     /**

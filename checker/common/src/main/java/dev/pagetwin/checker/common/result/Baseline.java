@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.common.result;
 
+import java.io.InputStream;
+import java.util.Iterator;
+import java.nio.file.NoSuchFileException;
+import java.nio.charset.StandardCharsets;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,12 +23,16 @@ import java.util.stream.Collectors;
  */
 public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     public static final Baseline NONE = new Baseline(Set.of(), /* isBeingRecorded= */ false);
+    public static final Baseline RECORDING = new Baseline(Set.of(), /* isBeingRecorded= */ true);
+
+    private static final int MAX_MIB = 4;
+    private static final int MAX_BYTES = MAX_MIB << 20;
 
     /** Matches a line that Git leaves in a file with a merge conflict, such as "=======". */
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
 
     /**
-     * Reads a baseline, or starts recording if the file does not exist.
+     * Reads a baseline.
      *
      * @throws BadInput if the file cannot be read, or has a conflict marker
      */
@@ -32,24 +41,24 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     }
 
     /**
-     * Reads a baseline and checks each signature, or starts recording if the file does not exist.
+     * Reads a baseline and checks each signature.
      *
      * @param check validates a signature and returns its normalised form. For an invalid signature, it throws
      *     {@link IllegalArgumentException} with a message of the form "found X, expected Y"
      * @throws BadInput if the file cannot be read, or has a conflict marker or a signature that fails the check
      */
     public static Baseline read(Path file, UnaryOperator<String> check) {
-        if (!Files.exists(file)) {
-            return new Baseline(Set.of(), /* isBeingRecorded= */ true);
-        }
         Set<String> signatures = new HashSet<>();
-        List<String> lines = linesOf(file);
-        for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i).strip();
+        Iterator<String> lines = textOf(file).lines().iterator();
+        for (int number = 1; lines.hasNext(); number++) {
+            String line = lines.next().strip();
             if (line.isEmpty() || line.startsWith("#")) {
                 continue;
             }
-            String where = file + ":" + (i + 1) + ": ";
+            String where = file + ":" + number + ": ";
+            if (line.contains("\0")) {
+                throw new BadInput(where + "found a NUL byte, as in UTF-16, expected UTF-8 text");
+            }
             if (CONFLICT_MARKER.matcher(line).matches()) {
                 throw new BadInput(
                         where + "found the conflict marker '" + Output.oneLine(line) + "', expected a known failure");
@@ -63,25 +72,34 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
         return new Baseline(signatures, /* isBeingRecorded= */ false);
     }
 
-    private static List<String> linesOf(Path file) {
-        try {
-            return Files.readAllLines(file);
+    private static String textOf(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            return InputText.decode(checkSize(file, in.readNBytes(MAX_BYTES + 1)));
+        } catch (NoSuchFileException _) {
+            throw new BadInput(file + ": no such baseline; to record one, run with --record-baseline " + file);
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
     }
 
+    private static byte[] checkSize(Path file, byte[] bytes) {
+        if (bytes.length > MAX_BYTES) {
+            throw new BadInput(file + ": a baseline may have at most " + MAX_MIB + " MiB");
+        }
+        return bytes;
+    }
+
     /** Writes the failures of a run as a baseline. */
     public static void write(Path file, RunResult result) {
-        Output.write(
-                file,
-                result.tests().stream()
-                        .filter(test -> test.verdict() == Verdict.FAIL)
-                        .map(test -> Output.oneLine(test.signature()) + "\n")
-                        .distinct()
-                        .sorted()
-                        .collect(Collectors.joining(
-                                "", "# Known failures, one per line. Only other failures fail a run.\n", "")));
+        String text = result.tests().stream()
+                .filter(test -> test.verdict() == Verdict.FAIL)
+                .map(test -> Output.oneLine(test.signature()) + "\n")
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(
+                        "", "# Known failures, one per line. Only other failures fail a run.\n", ""));
+        checkSize(file, text.getBytes(StandardCharsets.UTF_8));
+        Output.write(file, text);
     }
 
     /** Whether a failure with this signature counts as known. */

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.common.result;
 
+import java.nio.file.LinkOption;
+import java.util.function.Predicate;
+
 import dev.pagetwin.checker.common.host.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +17,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Writes files and formats messages. An I/O error becomes {@link BadInput}, the exception for a user's mistake. */
+/**
+ * Writes files and formats messages. An I/O error becomes {@link BadInput}. No method changes one of the {@link Inputs},
+ * and only {@link #write} replaces a file that is not pagetwin's own unchanged output.
+ */
 public final class Output {
     private Output() {}
 
@@ -64,16 +70,76 @@ public final class Output {
     }
 
     /**
-     * Replaces a file atomically.
+     * Atomically replaces a file that the user has named as the output, or the target of such a link.
      *
-     * @throws BadInput if the file cannot be written
+     * @throws BadInput if the file is an input, or cannot be written
      */
     public static void write(Path file, String text) {
+        if (Inputs.contain(file)) {
+            throw new BadInput(file + ": cannot be written, it is an input of this command");
+        }
+        store(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Writes a file whose name pagetwin has chosen.
+     *
+     * @throws BadInput if the name is taken by an input or a file of the user's, or the file cannot be written
+     */
+    public static void writeOwn(Path file, String text) {
+        byte[] content = OwnFiles.content(file, text);
+        if (!OwnFiles.holds(file, content)) {
+            checkFree(file);
+            store(file, content);
+        }
+    }
+
+    private static void store(Path file, byte[] content) {
         try {
-            AtomicFile.write(file, text.getBytes(StandardCharsets.UTF_8));
+            Path target = Files.isRegularFile(file) ? file.toRealPath() : file;
+            AtomicFile.write(target, content);
+            OwnFiles.mark(target, content);
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be written, " + reason(e));
         }
+    }
+
+    /** Whether the name is unused, or has pagetwin's unchanged output that this command does not read. */
+    public static boolean isFree(Path file) {
+        return !Files.exists(file, LinkOption.NOFOLLOW_LINKS) || (OwnFiles.isUnchanged(file) && !Inputs.contain(file));
+    }
+
+    /**
+     * Checks a name that pagetwin has chosen, and cannot change.
+     *
+     * @throws BadInput unless the name {@link #isFree}
+     */
+    public static void checkFree(Path file) {
+        if (!isFree(file)) {
+            String reason = Inputs.contain(file) ? "is an input of this command" : "is not pagetwin's unchanged output";
+            throw new BadInput(file + ": exists, and " + reason + "; move it, or choose another directory");
+        }
+    }
+
+    /** The first of {@code a.cex}, {@code a-2.cex}, {@code a-3.cex} and so on that {@link #isFree}. */
+    public static Path freeName(Path usual) {
+        return firstName(usual, Output::isFree);
+    }
+
+    /** Like {@link #freeName(Path)}, but also accepts a file that has this text already. */
+    public static Path freeName(Path usual, String text) {
+        byte[] content = OwnFiles.content(usual, text);
+        return firstName(usual, file -> OwnFiles.holds(file, content) || isFree(file));
+    }
+
+    private static Path firstName(Path usual, Predicate<Path> isUsable) {
+        String name = String.valueOf(usual.getFileName());
+        int dot = name.contains(".") ? name.lastIndexOf('.') : name.length();
+        Path file = usual;
+        for (int number = 2; !isUsable.test(file); number++) {
+            file = usual.resolveSibling(name.substring(0, dot) + "-" + number + name.substring(dot));
+        }
+        return file;
     }
 
     /** The cause of an I/O error, without the file name. */

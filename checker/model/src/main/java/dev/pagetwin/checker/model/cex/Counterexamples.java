@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.common.host.AtomicFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -139,19 +138,6 @@ public final class Counterexamples {
         // Read one byte past the limit to detect oversized input.
         byte[] bytes = in.readNBytes(CexLimits.MAX_FILE_BYTES + 1);
         return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
-    }
-
-    /**
-     * Writes the canonical text, replacing the file atomically.
-     *
-     * @throws IOException if the text is too long to be read back, or the file cannot be written
-     */
-    public static void save(Path file, Counterexample cex) throws IOException {
-        byte[] bytes = toUtf8(cex);
-        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
-            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + CexLimits.MAX_FILE_BYTES);
-        }
-        AtomicFile.write(file, bytes);
     }
 
     private static byte[] toUtf8(Counterexample cex) {

@@ -1,11 +1,12 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.DesignField;
@@ -97,13 +98,13 @@ public final class EarlyFailures {
                         /* source= */ "seed " + context.seed())
                 .withDescription(List.of(reason), /* newWhy= */ "")
                 .withIdFromSteps();
-        Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
+        Path file = CexOutput.fileIn(context.out(), cex);
         List<String> lines = new ArrayList<>(List.of(
                 "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "
                         + OpText.of(run.ops().getLast()),
                 reason));
         TestResult result = FailureResults.resultWithoutFile(cex);
-        if (context.tryWrite(() -> CexFiles.write(file, cex))) {
+        if (context.tryWrite(() -> CexOutput.write(file, cex))) {
             lines.add(FailureAdvice.replayLine(cex, failure.design(), file));
             result = result.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
         } else {
@@ -115,7 +116,7 @@ public final class EarlyFailures {
 
     private static RunResult resultOf(TestResult failure, Counterexample cex) {
         String conclusion = cex.design() + " " + cex.divergence().brief() + " in "
-                + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.EXTENSION;
+                + Phrases.count(cex.steps().size(), "step") + "; see " + FailureResults.fileName(failure, cex);
         return new RunResult(
                 List.of(failure),
                 /* summary= */ List.of("the check ended at this failure"),

@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+import dev.pagetwin.checker.common.host.Directories;
+
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -88,7 +90,7 @@ final class ExhaustiveRunner {
         notes.addAll(tableNotes);
 
         Counterexample cex = counterexample(lastRow);
-        String cexFileName = cex == null ? null : cex.id() + Counterexamples.EXTENSION;
+        String cexFileName = cex == null ? null : Directories.name(CexOutput.fileIn(context.out(), cex));
         ExploreReport report = new ExploreReport(
                 summary.heading() + ", " + engine,
                 notes,

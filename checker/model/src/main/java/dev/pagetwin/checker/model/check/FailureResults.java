@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.check;
 
 import java.util.stream.Stream;
+import dev.pagetwin.checker.model.cex.CexOutput;
 
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -90,6 +90,12 @@ public final class FailureResults {
                 .withSignature(signature(cex.divergence()));
     }
 
+    /** The name of the file that a failure has got, or its usual name if it could not be written. */
+    static String fileName(TestResult failure, Counterexample cex) {
+        Path file = failure.counterexample();
+        return file == null ? cex.id() + Counterexamples.EXTENSION : String.valueOf(file.getFileName());
+    }
+
     /** Returns a writer that saves each counterexample in the output directory, in a file named after its id. */
     public static FailureWriter fileWriter(RunContext context) {
         return (cex, design, notes) -> write(cex, design, notes, context);
@@ -107,7 +113,7 @@ public final class FailureResults {
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
-        Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
+        Path file = CexOutput.fileIn(context.out(), cex);
 
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(cex, run, design));
         lines.add("");
@@ -127,7 +133,7 @@ public final class FailureResults {
                         .withAdvice(designNotes)
                         .html());
 
-        boolean isWritten = context.tryWrite(() -> CexFiles.write(file, cex));
+        boolean isWritten = context.tryWrite(() -> CexOutput.write(file, cex));
         if (!isWritten) {
             return test.withDetail(placesAndSteps + String.join("\n", notes) + "\n" + Counterexamples.print(cex));
         }

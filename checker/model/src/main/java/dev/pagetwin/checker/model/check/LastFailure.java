@@ -5,7 +5,6 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.guard.Watchdog;
@@ -61,8 +60,7 @@ public final class LastFailure {
         return new RunResult(
                 List.of(test.withSignature(FailureResults.signature(divergence))),
                 /* summary= */ List.of(),
-                design.name() + " still fails the steps of the last failure; see " + shrunk.id()
-                        + Counterexamples.EXTENSION,
+                design.name() + " still fails the steps of the last failure; see " + FailureResults.fileName(test, shrunk),
                 document,
                 verdict -> new RunPage(
                                 "check",

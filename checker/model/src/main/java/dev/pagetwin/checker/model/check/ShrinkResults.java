@@ -1,10 +1,13 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+import dev.pagetwin.checker.common.result.Inputs;
+import dev.pagetwin.checker.common.result.Output;
+
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -42,22 +45,24 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
     }
 
     /**
-     * Writes the shrunk counterexample to the output directory. Writes nothing if that would only replace the input
-     * file by the same text.
+     * Writes the shrunk counterexample to the output directory. Writes nothing if that would only put a copy beside
+     * the input.
      *
      * @param proven whether an exhaustive search has shown that no counterexample is shorter
      */
     RunResult write(Counterexample shrunk, boolean proven) {
         Counterexample before = original.counterexample();
-        Path file = context.out().resolve(outputFileName());
-        boolean isUnchanged = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
+        String text = Counterexamples.print(shrunk);
+        boolean isUnchanged = text.equals(original.text())
+                && Inputs.isSameFile(context.out().resolve(String.valueOf(path.getFileName())), path);
+        Path file = isUnchanged ? path : Output.freeName(context.out().resolve(outputFileName()), text);
         if (!isUnchanged) {
-            boolean isWritten = context.tryWrite(() -> CexFiles.write(file, shrunk));
+            boolean isWritten = context.tryWrite(() -> CexOutput.write(file, shrunk));
             if (!isWritten) {
                 // Print the counterexample instead, so that it is not lost.
                 return new RunResult(
                         List.of(ModelVerdicts.judge(new UnusableFile(file.toString(), "not written"))),
-                        Counterexamples.print(shrunk).lines().toList());
+                        text.lines().toList());
             }
         }
         boolean stopped = context.stop().shouldStop();
@@ -79,13 +84,13 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
                 json);
     }
 
-    /** The name of the input file or, for standard input, a name made of the counterexample's id. */
+    /** A name made of that of the input file or, for standard input, of the counterexample's id. */
     private String outputFileName() {
         boolean isStandardInput = path.toString().equals("-");
         if (isStandardInput) {
             return original.counterexample().id() + Counterexamples.EXTENSION;
         }
-        return String.valueOf(path.getFileName());
+        return CexOutput.nameOfShrunk(path, context.out());
     }
 
     private static RunResult result(TestResult test, @Nullable Document json) {

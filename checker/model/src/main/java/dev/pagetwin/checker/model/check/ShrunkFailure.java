@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.PlannedRun;
@@ -88,7 +87,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
             // The user can list known failures in a baseline file. The signature is this failure's text for that list.
             String signature = FailureResults.signature(found.divergence());
             TestResult written = FailureResults.fileWriter(context).write(cex, design, /* notes= */ List.of());
-            String fileName = cex.id() + Counterexamples.EXTENSION;
+            String fileName = FailureResults.fileName(written, cex);
             return new ShrunkFailure(
                     written.withSignature(signature),
                     new CheckReport.Failure(found.preset().name(), fileName, cex));

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.check;
 
+import java.nio.file.DirectoryStream;
+
+import java.nio.file.DirectoryNotEmptyException;
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.common.host.Digest;
@@ -143,8 +146,17 @@ final class TableFile {
         Output.write(file, table.text(presetsNotSearched));
         try {
             if (!interrupted && Files.isDirectory(savedResultsDirectory)) {
-                Directories.delete(savedResultsDirectory);
+                try (DirectoryStream<Path> entries = Files.newDirectoryStream(savedResultsDirectory)) {
+                    for (Path entry : entries) {
+                        if (Directories.name(entry).matches("\\p{XDigit}{24}\\.json")) {
+                            Files.delete(entry);
+                        }
+                    }
+                }
+                Files.delete(savedResultsDirectory);
             }
+        } catch (DirectoryNotEmptyException _) {
+            // The other files are the user's.
         } catch (IOException e) {
             throw new BadInput(savedResultsDirectory + ": cannot be deleted, " + Output.reason(e));
         }

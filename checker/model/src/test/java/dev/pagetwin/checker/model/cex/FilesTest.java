@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -20,7 +23,7 @@ class FilesTest {
     void loadsASavedFile() throws IOException, CexException {
         Counterexample cex = Counterexamples.parse("f.cex", Samples.TEXT);
         Path file = directory.resolve("new/directory/restore-forgotten.cex");
-        Counterexamples.save(file, cex);
+        CexOutput.write(file, cex);
         assertThat(file).content().isEqualTo(Samples.TEXT);
         assertThat(Counterexamples.load(file)).isEqualTo(cex);
         assertThat(Counterexamples.read(file)).isEqualTo(new CexFile(file.toString(), Samples.TEXT, cex));
@@ -29,8 +32,8 @@ class FilesTest {
     @Test
     void savingReplacesTheWholeFileAndLeavesNothingElse() throws IOException, CexException {
         Path file = directory.resolve("a.cex");
-        Files.writeString(file, "what was there\n".repeat(1000));
-        Counterexamples.save(file, Counterexamples.parse("f.cex", Samples.TEXT));
+        Output.writeOwn(file, "what was there\n".repeat(1000));
+        CexOutput.write(file, Counterexamples.parse("f.cex", Samples.TEXT));
         assertThat(file).content().isEqualTo(Samples.TEXT);
         assertThat(directory.toFile().list()).containsExactly("a.cex");
     }
@@ -39,7 +42,7 @@ class FilesTest {
     void aSavedFileHasDefaultPermissions() throws IOException, CexException {
         Path plain = Files.writeString(directory.resolve("plain"), "x");
         Path file = directory.resolve("a.cex");
-        Counterexamples.save(file, Counterexamples.parse("f.cex", Samples.TEXT));
+        CexOutput.write(file, Counterexamples.parse("f.cex", Samples.TEXT));
         var view = Files.getFileAttributeView(plain, PosixFileAttributeView.class);
         if (view != null) {
             var permissions = Objects.requireNonNull(view).readAttributes().permissions();
@@ -53,8 +56,8 @@ class FilesTest {
     void savingThatFailsLeavesNothingBehind() throws IOException, CexException {
         Path taken = Files.createDirectories(directory.resolve("a.cex/inside"));
         Counterexample cex = Counterexamples.parse("f.cex", Samples.TEXT);
-        assertThatExceptionOfType(IOException.class)
-                .isThrownBy(() -> Counterexamples.save(Objects.requireNonNull(taken.getParent()), cex));
+        assertThatExceptionOfType(BadInput.class)
+                .isThrownBy(() -> CexOutput.write(Objects.requireNonNull(taken.getParent()), cex));
         assertThat(directory.toFile().list()).containsExactly("a.cex");
     }
 

@@ -358,8 +358,8 @@ class CheckLinuxTest {
         Path cex = written().get(0);
         assertThat(replay(cex).code()).isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", cex).code()).isEqualTo(ExitCode.PASS);
-        for (int run = 0; run < 2; run++) {
-            CliRun accepted = linux.run(directory, "explore", (Object[]) (options + " --baseline=intended").split(" "));
+        for (String baseline : List.of(" --record-baseline=intended", " --baseline=intended")) {
+            CliRun accepted = linux.run(directory, "explore", (Object[]) (options + baseline).split(" "));
             assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
             assertThat(accepted.words()).endsWith("1 accepted by --baseline");
         }

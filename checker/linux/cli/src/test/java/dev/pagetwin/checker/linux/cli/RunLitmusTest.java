@@ -125,7 +125,7 @@ class RunLitmusTest {
     void anAcceptedClaimDoesNotHideTheNext() {
         String bug = "small-folios on munmap";
         String test = "munmap; mmap; observe; forbid 3:valid";
-        run(ExitCode.PASS, bug, test, "--baseline=known");
+        run(ExitCode.PASS, bug, test, "--record-baseline=known");
         run(ExitCode.PASS, bug, test, "--baseline=known");
         run(ExitCode.FAIL, bug, test + "; require 3:!valid", "--baseline=known");
     }

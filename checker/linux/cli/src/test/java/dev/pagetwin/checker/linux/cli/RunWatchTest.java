@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.common.host.AtomicFile;
+import java.nio.charset.StandardCharsets;
+
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.Watching;
@@ -52,7 +56,9 @@ class RunWatchTest {
     }
 
     private void write(String file, String text) {
-        Output.write(root.resolve(file), text);
+        // Output would refuse to change an input of the running command.
+        assertThatNoException()
+                .isThrownBy(() -> AtomicFile.write(root.resolve(file), text.getBytes(StandardCharsets.UTF_8)));
     }
 
     private String save(String file, String text) throws InterruptedException {

@@ -151,7 +151,7 @@ class SourceRunnerTest {
     void newFailureWithAnOldTitleIsNeitherExcusedNorShrunkIntoTheOldOne() throws IOException {
         write(SAVE + " if (tags[0] % 16 == 1)" + LOSE_TAGS, SAVE + LOSE_TAGS);
         Path baseline = temp.resolve("baseline");
-        onBase("check", "--baseline", baseline);
+        onBase("check", "--record-baseline", baseline);
         assertThat(Files.readString(baseline)).contains("NoLostTags");
         CliRun check = patched("check", "--baseline", baseline);
         assertCode(check, ExitCode.FAIL);
@@ -162,7 +162,7 @@ class SourceRunnerTest {
     void baselineThatWasRecordedWithThePatchAcceptsItsFailure() throws IOException {
         write(SAVE, SAVE + " if (tags[0] % 16 == 1)" + LOSE_TAGS);
         Path baseline = temp.resolve("baseline");
-        patched("check", "--baseline", baseline);
+        patched("check", "--record-baseline", baseline);
         assertThat(Files.readString(baseline)).contains("only with the patch: ");
         assertCode(patched("check", "--baseline", baseline), ExitCode.PASS);
     }

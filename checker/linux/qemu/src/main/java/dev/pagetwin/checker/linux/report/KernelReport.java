@@ -109,8 +109,8 @@ public record KernelReport(
      */
     public RunResult writeFileAndSummarise(RunContext context, boolean verbose) {
         KernelReportFormats formats = new KernelReportFormats(this);
-        Path file = context.out().resolve(TreeFiles.REPORT);
-        boolean isFileWritten = context.tryWrite(() -> Output.write(file, formats.fileText()));
+        Path file = Output.freeName(context.out().resolve(TreeFiles.REPORT));
+        boolean isFileWritten = context.tryWrite(() -> Output.writeOwn(file, formats.fileText()));
         boolean printsEverything = verbose || !isFileWritten;
         List<String> lines = new ArrayList<>(printsEverything ? formats.completeLines() : formats.briefLines());
         if (isFileWritten) {

@@ -68,13 +68,13 @@ public record PatchReport(Series series, RunContext context) {
         Path file = test.counterexample();
         List<String> detail = new ArrayList<>(attribution);
         if (file != null && reproducer != null) {
-            Path reportFile = file.resolveSibling(test.name() + ".txt");
-            Path reproducerFile = file.resolveSibling(test.name() + ".c");
+            Path reportFile = Output.freeName(file.resolveSibling(test.name() + ".txt"));
+            Path reproducerFile = Output.freeName(file.resolveSibling(test.name() + ".c"), reproducer.source());
             List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
             body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
             boolean isWritten = context.tryWrite(() -> {
-                Output.write(reportFile, mailText(attribution, body));
-                Output.write(reproducerFile, reproducer.source());
+                Output.writeOwn(reportFile, mailText(attribution, body));
+                Output.writeOwn(reproducerFile, reproducer.source());
             });
             if (isWritten) {
                 detail.addAll(linesAboutFiles(reportFile, reproducerFile, reproducer));
@@ -107,9 +107,9 @@ public record PatchReport(Series series, RunContext context) {
         List<String> attribution = culpritLines(culprit);
         List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));
         test.detail().lines().forEach(body::add);
-        Path report = context.out().resolve(test.name().replaceAll("\\W+", "-") + ".txt");
+        Path report = Output.freeName(context.out().resolve(test.name().replaceAll("\\W+", "-") + ".txt"));
         List<String> detail = new ArrayList<>(attribution);
-        if (context.tryWrite(() -> Output.write(report, mailText(attribution, body)))) {
+        if (context.tryWrite(() -> Output.writeOwn(report, mailText(attribution, body)))) {
             detail.add("report: " + report);
         }
         return withAddedDetail(test, detail);

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.result.Output;
+
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -174,8 +176,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
      */
     private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
         boolean withheld = report.mustWithholdOutput();
-        Path file = report.logFile(
-                withheld ? run.target().privateDirectory() : run.context().out());
+        Path file = Output.freeName(report.logFile(run.failureReporter().directory(withheld)));
         boolean isWritten = report.isAbridged() && run.failureReporter().write(file, report.completeOutput(), withheld);
         return isWritten ? file : null;
     }

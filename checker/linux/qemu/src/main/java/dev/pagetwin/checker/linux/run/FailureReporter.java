@@ -122,9 +122,14 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
                 finding.programs().toString().hashCode());
     }
 
-    /** The place of a failure's file: the private directory if it is withheld, and otherwise {@code --out}. */
+    /** The place of a failure's files: the private directory if it is withheld, and otherwise {@code --out}. */
+    Path directory(boolean withheld) {
+        return withheld ? target.privateDirectory() : context.out();
+    }
+
+    /** The file with this name, or with a number if that name is taken. */
     Path path(String fileName, boolean withheld) {
-        return (withheld ? target.privateDirectory() : context.out()).resolve(fileName);
+        return Output.freeName(directory(withheld).resolve(fileName));
     }
 
     /** Returns the counterexample of a failure, with the command that replays it from {@code file}. */
@@ -154,7 +159,7 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
             } catch (IOException e) {
                 throw new BadInput(Directories.parent(file) + ": cannot be written, " + Output.reason(e));
             }
-            Output.write(file, text);
+            Output.writeOwn(file, text);
         });
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.model.cex.CexOutput;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -27,7 +29,7 @@ public record KernelShrink(KernelRun run) {
     /**
      * Shrinks the failing program of a counterexample, and writes the result to the output directory.
      *
-     * @param file where {@code input} was read from; the output gets the same file name, unless that is {@code -}
+     * @param file where {@code input} was read from; the output is named after it, unless that is {@code -}
      * @throws BadInput if the input records no failure, but only an allowed difference from the base; or if it records
      *     a regression against the base, and there is no base
      */
@@ -80,7 +82,7 @@ public record KernelShrink(KernelRun run) {
         };
     }
 
-    /** Writes the shrunk counterexample under the name of {@code inputFile}, and reports how many calls are left. */
+    /** Writes the shrunk counterexample, named after {@code inputFile}, and reports how many calls are left. */
     private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path inputFile) {
         FailureReporter reporter = run.failureReporter();
         // The file goes to a private directory if the failure may be a security bug.
@@ -88,7 +90,7 @@ public record KernelShrink(KernelRun run) {
         boolean fromStdin = inputFile.toString().equals("-");
         String name = fromStdin
                 ? FailureReporter.fileNameStem(shrunk) + Counterexamples.EXTENSION
-                : String.valueOf(inputFile.getFileName());
+                : CexOutput.nameOfShrunk(inputFile, reporter.directory(withheld));
         Path output = reporter.path(name, withheld);
         ShrunkFile evidence = new ShrunkFile(
                 output,

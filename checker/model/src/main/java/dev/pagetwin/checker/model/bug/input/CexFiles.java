@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexFile;
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.MimeDecoder;
 import java.io.IOException;
@@ -23,7 +22,7 @@ import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds, reads and writes the counterexample files that a user names on the command line. An argument may be a path,
+ * Finds and reads the counterexample files that a user names on the command line. An argument may be a path,
  * {@code -} for standard input, or the name of a seeded bug. A seeded bug is a deliberate bug for testing the checker;
  * its name stands for its counterexample file in the repository. Every problem becomes a {@link BadInput} with a
  * message for the user.
@@ -122,19 +121,6 @@ public final class CexFiles {
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
-        }
-    }
-
-    /**
-     * Replaces a file atomically.
-     *
-     * @throws BadInput if the file cannot be written
-     */
-    public static void write(Path file, Counterexample cex) {
-        try {
-            Counterexamples.save(file, cex);
-        } catch (IOException e) {
-            throw new BadInput(file + ": cannot be written, " + Output.reason(e));
         }
     }
 

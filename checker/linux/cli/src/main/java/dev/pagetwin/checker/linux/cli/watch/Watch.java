@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
+import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -135,6 +136,8 @@ public final class Watch {
             exitCode = e instanceof Unsupported ? ExitCode.INCONCLUSIVE : ExitCode.BAD_INPUT;
             String.valueOf(e.getMessage()).lines().forEach(errors::add);
             testsWithoutResult.addAll(tests);
+            List<String> args = command.commandLine().getParseResult().originalArgs();
+            Reports.writeWithoutResult(args.toArray(String[]::new), String.valueOf(e.getMessage()));
         }
         command.out().flush();
         errors.forEach(error -> printLine("pagetwin: " + error));

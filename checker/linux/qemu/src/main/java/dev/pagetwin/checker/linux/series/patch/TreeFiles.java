@@ -30,7 +30,9 @@ public final class TreeFiles {
     }
 
     /** Whether a check wrote this file: its report, a counterexample, or the reproducer or report beside one. */
-    public static boolean isOutput(String path, Predicate<String> exists) {
+    public static boolean isOutput(String written, Predicate<String> exists) {
+        // A file whose usual name was taken has a number.
+        String path = written.replaceFirst("-\\d{1,7}(?=\\.\\w+$)", "");
         int dot = path.lastIndexOf('.');
         if (path.endsWith(REPORT)) {
             return true;

@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.cli.options;
+
+import java.util.ArrayList;
+import dev.pagetwin.checker.common.host.AtomicFile;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.common.result.Inputs;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+import java.nio.file.InvalidPathException;
+import java.io.File;
+import picocli.CommandLine.ParseResult;
+
+/** The files that a command line of either program names as inputs and as outputs. */
+public final class FileArguments {
+    private static final List<String> INPUTS = List.of(
+            "--baseline", "--counterexamples", "--design", "--classpath", "--run", "--source", "--patch", "--config",
+            "--kernel");
+    private static final List<String> OUTPUTS = List.of(
+            "--junit-xml", "--ktap", "--sarif", "--html", "--record-baseline", "--itf", "--table", "--c", "--lcov",
+            "--record");
+
+    private final ParseResult command;
+
+    public FileArguments(ParseResult parsed) {
+        this.command = parsed.asCommandLineList().getLast().getParseResult();
+    }
+
+    public List<Path> inputs() {
+        List<String> words = new ArrayList<>();
+        for (String option : INPUTS) {
+            for (String value : values(option)) {
+                switch (option) {
+                    case "--classpath" -> words.addAll(List.of(value.split(File.pathSeparator)));
+                    case "--design" -> words.add(value.replaceFirst("(?s)(?<=\\.java)\\s*\\(.*", ""));
+                    default -> words.add(value);
+                }
+            }
+        }
+        Stream<Path> arguments = command.matchedPositionals().stream()
+                .distinct()
+                // The DIR of spec is its output.
+                .filter(spec -> spec.auxiliaryTypes()[0] == Path.class && !spec.paramLabel().equals("DIR"))
+                .flatMap(spec -> spec.originalStringValues().stream())
+                .flatMap(word -> paths(word).stream())
+                .map(CexFiles::resolveArgument);
+        return Stream.concat(arguments, words.stream().flatMap(word -> paths(word).stream()))
+                .toList();
+    }
+
+    /** The file that a word may name; empty if it cannot be a path. */
+    static List<Path> paths(String word) {
+        try {
+            // Standard input may be redirected from a file.
+            return List.of(Path.of(word.equals("-") ? "/dev/stdin" : word));
+        } catch (InvalidPathException _) {
+            return List.of();
+        }
+    }
+
+    /**
+     * Checks the named outputs, before the command starts.
+     *
+     * @throws BadInput if an output is one of the {@link Inputs}, or two outputs are one file
+     */
+    public void checkOutputs() {
+        Map<String, Path> earlier = new LinkedHashMap<>();
+        for (String option : OUTPUTS) {
+            for (String value : values(option)) {
+                Path file = Path.of(value);
+                if (Inputs.contain(file)) {
+                    throw new BadInput(option + " " + file + ": is an input of this command; name another file");
+                }
+                earlier.forEach((other, otherFile) -> {
+                    if (Inputs.isSameFile(file, otherFile) && !AtomicFile.isSpecial(file)) {
+                        throw new BadInput(option + " " + file + ": is also the output of " + other);
+                    }
+                });
+                earlier.put(option, file);
+            }
+        }
+    }
+
+    private List<String> values(String option) {
+        return command.hasMatchedOption(option) ? command.matchedOption(option).originalStringValues() : List.of();
+    }
+}

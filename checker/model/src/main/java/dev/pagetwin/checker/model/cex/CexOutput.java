@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Inputs;
+import dev.pagetwin.checker.common.result.Output;
+import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
+
+/** Names and writes counterexample files. */
+public final class CexOutput {
+    private CexOutput() {}
+
+    /** The file for a counterexample: its id, with a number if that name is taken. */
+    public static Path fileIn(Path directory, Counterexample cex) {
+        return Output.freeName(directory.resolve(cex.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
+    }
+
+    /** The usual name for the result of {@code shrink}: that of the input, with "-shrunk" if it is in that directory. */
+    public static String nameOfShrunk(Path input, Path directory) {
+        String name = String.valueOf(input.getFileName());
+        String suffix = Inputs.isSameFile(directory.resolve(name), input) ? "-shrunk" : "";
+        return name.replaceFirst("(?<=.)\\.[^.]*$", "") + suffix + Counterexamples.EXTENSION;
+    }
+
+    /**
+     * Writes the canonical text, by the rule of {@link Output#writeOwn}.
+     *
+     * @throws BadInput if the file cannot be written, or would be too long to be read back
+     */
+    public static void write(Path file, Counterexample cex) {
+        String text = Counterexamples.print(cex);
+        int bytes = text.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > Counterexamples.MAX_BYTES) {
+            throw new BadInput(
+                    file + ": cannot be written, it would have " + bytes + " bytes; at most " + Counterexamples.MAX_BYTES);
+        }
+        Output.writeOwn(file, text);
+    }
+}
