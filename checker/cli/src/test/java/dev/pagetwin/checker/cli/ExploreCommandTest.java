@@ -78,7 +78,7 @@ class ExploreCommandTest {
         Path file = temp.resolve("free-keeps-flag.cex");
         CliRun proven = CliRun.of("shrink", "--exhaustive", file);
         assertThat(proven.code()).isEqualTo(ExitCode.PASS);
-        assertThat(Counterexamples.load(temp.resolve("free-keeps-flag-shrunk.cex")).minimal().text()).matches("4 of \\d+ steps, shortest possible");
+        assertThat(Counterexamples.load(file).minimal().text()).matches("4 of \\d+ steps, shortest possible");
     }
 
     @Test

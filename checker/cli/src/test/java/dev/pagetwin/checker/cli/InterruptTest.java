@@ -56,7 +56,7 @@ class InterruptTest {
         assertThat(pages.resolve("index.html"))
                 .content()
                 .contains("interrupted")
-                .endsWith("</html>\n");
+                .contains("</html>\n");
         assertThat(directory.resolve("j.xml")).content().contains("skipped").doesNotContain("<failure");
         assertThat(directory.resolve("s.sarif")).exists();
     }

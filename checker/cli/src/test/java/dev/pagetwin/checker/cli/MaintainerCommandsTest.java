@@ -91,15 +91,14 @@ class MaintainerCommandsTest {
         assertThat(result.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
     }
 
-    /** A directory that is not empty stands where the file should be, which only shows when it is written. */
-    private Path blocked(String name) throws IOException {
-        Files.createDirectories(directory.resolve(name).resolve("in-the-way"));
-        return directory;
+    /** A dangling link stands where the directory should be, which only shows when a file is written. */
+    private Path blocked() throws IOException {
+        return Files.createSymbolicLink(directory.resolve("link"), directory.resolve("missing"));
     }
 
     @Test
     void aCounterexampleThatCannotBeWrittenIsPrinted() throws IOException {
-        CliRun result = CliRun.of("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
+        CliRun result = CliRun.of("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked());
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
         assertThat(result.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
@@ -110,11 +109,11 @@ class MaintainerCommandsTest {
     void theOtherOutputsAreWritten() throws IOException {
         Path junit = directory.resolve("j.xml");
         CliRun result = CliRun.of(
-                "hunt", BUG, "--seed", "1", "--steps", "50000", "--html", blocked("index.html"), "--junit-xml", junit);
+                "hunt", BUG, "--seed", "1", "--steps", "50000", "--ktap", blocked().resolve("k"), "--junit-xml", junit);
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(junit).content().contains("testsuite");
         assertThat(result.out()).contains("PASS: 1 of 1 bug found");
-        assertThat(result.err().lines()).singleElement().asString().contains("index.html: cannot be written");
+        assertThat(result.err().lines()).singleElement().asString().contains("k: cannot be written");
         assertThat(temporaries()).isEmpty();
     }
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.host.Directories;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -414,6 +416,18 @@ class LockstepChainsTest {
     void aFailureIsShownEvenIfItsFileCannotBeWritten() throws Exception {
         Files.createFile(temp.resolve("out"));
         assertThat(run(buggy(PRESET)).failure()).contains("step 4 breaks", "cannot be written", "mmap");
+    }
+
+    @Test
+    void editedFilesOfAnEarlierFailureStay() throws Exception {
+        run(buggy(PRESET));
+        List<Path> files = Directories.filesBelow(temp.resolve("out"));
+        for (Path file : files) {
+            Files.writeString(file, "mine");
+        }
+        assertThat(run(buggy(PRESET)).failure()).contains("written to");
+        assertThat(files).hasSize(2).allSatisfy(file -> assertThat(file).hasContent("mine"));
+        assertThat(Directories.filesBelow(temp.resolve("out"))).hasSize(4);
     }
 
     @Test

@@ -72,6 +72,16 @@ class SpecPagesTest {
         assertThat(index).hasContent("<title>Mine</title>");
     }
 
+    @Test
+    @Tag("slow")
+    void anEditedPageIsNotOverwritten(@TempDir Path directory) throws IOException {
+        assertThat(CliRun.of("spec", directory).code()).isZero();
+        Path page = directory.resolve("traces/example.html");
+        Files.writeString(page, Files.readString(page).replace("<body", "<!-- mine --><body"));
+        assertThat(CliRun.of("spec", directory).err()).hasLineCount(1).contains("example.html: exists");
+        assertThat(page).content().contains("<!-- mine -->");
+    }
+
     private static void assertClaimsNothingAboutLinux(Map<String, String> files) {
         assertThat(files)
                 .containsKeys(SpecSite.INDEX, "arrows/pte_swap-pte_present.html", "arrows/pte_none-pte_migration.html");

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import java.io.UncheckedIOException;
 
-/** The files and directories that a running command reads. Until this is closed, {@link Output} does not change them. */
+/** What a running command reads. Until this is closed, {@link Output} does not change those files. */
 public final class Inputs implements AutoCloseable {
     private static final Set<Inputs> OPEN = ConcurrentHashMap.newKeySet();
 

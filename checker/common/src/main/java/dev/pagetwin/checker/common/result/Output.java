@@ -18,8 +18,8 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes files and formats messages. An I/O error becomes {@link BadInput}. No method changes one of the {@link Inputs},
- * and only {@link #write} replaces a file that is not pagetwin's own unchanged output.
+ * Writes files and formats messages. An I/O error becomes {@link BadInput}. No method changes one of the
+ * {@link Inputs}, and only {@link #write} replaces a file that is not pagetwin's own unchanged output.
  */
 public final class Output {
     private Output() {}

@@ -15,7 +15,7 @@ public final class CexOutput {
         return Output.freeName(directory.resolve(cex.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
     }
 
-    /** The usual name for the result of {@code shrink}: that of the input, with "-shrunk" if it is in that directory. */
+    /** The usual name for the result of {@code shrink}: that of the input, with "-shrunk" if it is beside it. */
     public static String nameOfShrunk(Path input, Path directory) {
         String name = String.valueOf(input.getFileName());
         String suffix = Inputs.isSameFile(directory.resolve(name), input) ? "-shrunk" : "";

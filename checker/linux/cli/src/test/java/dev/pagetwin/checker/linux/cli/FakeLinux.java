@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public final class FakeLinux implements AutoCloseable {
     static final String PATH_PROPERTY = "pagetwin.env.PATH";
     private static final Pattern FILE_OPTION =
-            Pattern.compile("(--(?:patch|counterexamples|out|html|baseline|resume)=)(.*)");
+            Pattern.compile("(--(?:patch|counterexamples|out|html|baseline|record-baseline|resume)=)(.*)");
     private static final List<String> HOST_TOOLS = List.of("make", "gcc", "flex", "bison", "bc", "perl");
     private static final List<String> CROSS_TOOLS =
             List.of("gcc", "ar", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
+import java.util.List;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
@@ -104,10 +106,22 @@ class RunLitmusTest {
         CliRun replay = linux.run(directory, "replay", "--patch=series.mbox", cex);
         assertThat(replay.words()).containsOnlyOnce(callsWithLog);
 
-        // A directory in the file's place prevents the write, so the result shows the file's contents.
-        Files.delete(cex);
-        Files.createDirectories(cex.resolve("obstacle"));
-        CliRun unwritten = linux.run(directory, "run", "--patch=series.mbox", "--out=new", write(bug, test));
+        // Files that the user has edited stay, and the new ones get other names.
+        String stem = cex.toString().replace(".cex", "");
+        List<String> extensions = List.of(".cex", ".txt", ".c");
+        for (String extension : extensions) {
+            Files.writeString(Path.of(stem + extension), "mine");
+        }
+        String again = run(ExitCode.FAIL, bug, test);
+        for (String extension : extensions) {
+            assertThat(Path.of(stem + extension)).hasContent("mine");
+            assertThat(again).contains(stem + "-2" + extension);
+        }
+        assertThat(Path.of(stem + "-2.txt")).content().contains("-2.cex", "-2.c\n");
+
+        // A dangling link prevents the write, so the result shows the file's contents.
+        Files.createSymbolicLink(directory.resolve("link"), directory.resolve("missing"));
+        CliRun unwritten = linux.run(directory, "run", "--patch=series.mbox", "--out=link", write(bug, test));
         assertThat(unwritten.words()).containsSubsequence("cex syscalls 1", callsWithLog, "oracle");
     }
 
