@@ -268,11 +268,10 @@ public final class Reports {
         if (junit == null && ktap == null && sarif == null && html == null) {
             return;
         }
-        TestResult error = TestResult.of("run", Verdict.INCONCLUSIVE, Output.oneLine(message));
-        RunReport report = new RunReport(name, new RunResult(List.of(error), List.of()));
+        RunReport report = new RunReport(name, RunResult.ofError(message));
         reportFiles(report).forEach((file, text) -> replaceReport(file, text.get(), Output::write));
         Path place = html;
-        if (place != null && Files.isDirectory(place)) {
+        if (place != null && Files.exists(place.resolve(RunPage.FILE))) {
             replaceReport(place.resolve(RunPage.FILE), report.indexHtml(Map.of()), Output::writeOwn);
         } else if (place != null && Files.isRegularFile(place)) {
             // The --html of show names a file.

@@ -37,6 +37,11 @@ public record RunResult(
         this(tests, summary, /* conclusion= */ "", /* json= */ null, /* html= */ null);
     }
 
+    /** Stands in for the result of a run that has none. */
+    public static RunResult ofError(String message) {
+        return new RunResult(List.of(TestResult.of("run", Verdict.INCONCLUSIVE, Output.oneLine(message))), List.of());
+    }
+
     /**
      * The verdict is FAIL if a test has a new failure, which is a failure that was not expected. Otherwise it is
      * INCONCLUSIVE if any test is inconclusive or no test ran, and PASS in all other cases.
