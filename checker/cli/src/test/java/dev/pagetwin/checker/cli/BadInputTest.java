@@ -108,8 +108,8 @@ class BadInputTest {
 
     @Test
     void directoryWithoutCounterexamples() {
-        assertBadInput("pagetwin: " + temp + ": has no .cex file", "replay", temp);
-        assertBadInput("pagetwin: " + temp + ": has no .cex file", "check", "--counterexamples", temp);
+        assertBadInput("pagetwin: " + temp + ": has no .cex or .steps file", "replay", temp);
+        assertBadInput("pagetwin: " + temp + ": has no .cex or .steps file", "check", "--counterexamples", temp);
         Path missing = temp.resolve("none");
         assertBadInput("pagetwin: " + missing + ": no such directory", "check", "--counterexamples", missing);
     }

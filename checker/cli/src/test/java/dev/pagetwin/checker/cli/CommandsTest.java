@@ -123,7 +123,7 @@ class CommandsTest {
                 text.replace("bug      free-keeps-flag", "bug      zero-page-keeps-old-tags"));
         CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", temp, "--quiet");
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.out()).isEqualTo("FAIL: 1 counterexample does not reproduce" + System.lineSeparator());
+        assertThat(result.words()).startsWith("FAIL: 1 counterexample does not reproduce (" + file + ");");
         assertThat(CliRun.of("replay", temp).words())
                 .startsWith(file + ": FAIL: on mte, all steps agree; the file says: diverges");
     }

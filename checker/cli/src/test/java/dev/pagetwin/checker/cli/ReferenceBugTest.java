@@ -132,7 +132,7 @@ class ReferenceBugTest {
     void seededBugsThatFailForTheSameCauseAreOnlyCounted() throws Exception {
         breakPath("shared", "Release", "[\\w.]+\\.swapInvalidatePage\\(.*", "");
         assertThat(withBrokenReference("check", "--out=" + temp).words())
-                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce$")
+                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce .*; fix the failure first$")
                 .doesNotContain("the file says");
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
@@ -17,9 +18,6 @@ import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
-import java.io.IOException;
-import java.nio.file.FileVisitOption;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,7 +27,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
@@ -77,31 +74,14 @@ public final class JunitCheck implements FailureWriter {
     /**
      * The files below a directory of tests that have one of these suffixes, sorted.
      *
-     * @throws AssertionError if the directory is missing, or has no such file
-     * @throws IOException if it cannot be read
+     * @throws AssertionError if the directory is missing or unreadable, or has no such file
      */
-    public static List<Path> files(Path directory, List<String> suffixes) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            throw new AssertionError(directory + ": no such directory");
+    public static List<Path> files(Path directory, List<String> suffixes) {
+        try {
+            return CexFiles.listFilesBelow(directory, suffixes);
+        } catch (BadInput e) {
+            throw new AssertionError(e.getMessage(), e);
         }
-        List<Path> files = filesBelow(directory).stream()
-                .filter(file -> hasSuffix(file.toString(), suffixes))
-                .toList();
-        if (files.isEmpty()) {
-            throw new AssertionError(directory + ": has no " + String.join(" or ", suffixes) + " file");
-        }
-        return files;
-    }
-
-    /** Lists the files of a directory tree, following links. A broken link counts as a file, so that its test fails. */
-    static List<Path> filesBelow(Path directory) throws IOException {
-        try (Stream<Path> paths = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
-            return paths.filter(path -> !Files.isDirectory(path)).sorted().toList();
-        }
-    }
-
-    static boolean hasSuffix(String name, List<String> suffixes) {
-        return suffixes.stream().anyMatch(name::endsWith);
     }
 
     /**
@@ -165,7 +145,11 @@ public final class JunitCheck implements FailureWriter {
     /** Prints or throws the verdict, as the class comment describes. */
     private void reportToJunit(RunResult result) {
         if (!inputErrors.isEmpty()) {
-            throw new BadInput(inputErrors);
+            BadInput refused = new BadInput(inputErrors);
+            if (result.hasFailed()) {
+                refused.addSuppressed(errorOf(result));
+            }
+            throw refused;
         }
         boolean isInconclusiveWithinModel =
                 result.tests().stream().anyMatch(part -> part.isInconclusive() && !part.isBeyondModel());

@@ -1,15 +1,14 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -52,7 +51,7 @@ public abstract class LockstepContract {
     static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
     /** The suffixes of the files that {@link #fixedCounterexamplesPass} runs. */
-    static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
+    static final List<String> SUFFIXES = CexFiles.REPLAYED;
 
     /**
      * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule. Besides ordinary random

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.text.Phrases;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.reflect.Modifier;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -13,7 +12,6 @@ import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -39,12 +37,10 @@ final class UnusedTestFileFinder {
     /** The property of {@code mvn -Dtest=...}. */
     private static final String MAVEN_FILTER = "test";
 
-    private static final List<String> LITMUS_SUFFIXES = List.of(".litmus");
-
     /** A directory whose files a contract runs, if they have one of the suffixes. */
     private record ContractDirectory(Path path, List<String> suffixes) {
         boolean runs(Path file) {
-            return absolute(file).startsWith(absolute(path)) && JunitCheck.hasSuffix(file.toString(), suffixes);
+            return absolute(file).startsWith(absolute(path)) && CexFiles.hasSuffix(file, suffixes);
         }
     }
 
@@ -74,7 +70,7 @@ final class UnusedTestFileFinder {
                         new ContractDirectory(project.resolve(lockstep.counterexamples()), LockstepContract.SUFFIXES));
             }
             if (contract instanceof RunsLitmusTests litmus) {
-                directories.add(new ContractDirectory(project.resolve(litmus.directory()), LITMUS_SUFFIXES));
+                directories.add(new ContractDirectory(project.resolve(litmus.directory()), CexFiles.LITMUS));
             }
         }
         return directories;
@@ -86,8 +82,7 @@ final class UnusedTestFileFinder {
      */
     private static List<String> findUnrunFiles(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
-        files.removeIf(file -> !hasSuffixIgnoringCase(file, LockstepContract.SUFFIXES)
-                && !hasSuffixIgnoringCase(file, LITMUS_SUFFIXES));
+        files.removeIf(file -> !CexFiles.hasSuffix(file, List.of(".cex", ".steps", ".litmus")));
         files.addAll(filesBelow(project.resolve(LockstepContract.DEFAULT_COUNTEREXAMPLES)));
         files.addAll(filesBelow(project.resolve(RunsLitmusTests.DEFAULT_DIRECTORY)));
         directories.forEach(directory -> files.addAll(filesBelow(directory.path())));
@@ -108,11 +103,11 @@ final class UnusedTestFileFinder {
 
     /** Says what the user must do so that a test runs the file. */
     private static String advice(Path file) {
-        if (JunitCheck.hasSuffix(file.toString(), LockstepContract.SUFFIXES)) {
+        if (CexFiles.hasSuffix(file, LockstepContract.SUFFIXES)) {
             return "such a file needs a class whose name ends in Test and that extends LockstepContract, "
                     + "and belongs in its counterexamples(), by default " + LockstepContract.DEFAULT_COUNTEREXAMPLES;
         }
-        if (JunitCheck.hasSuffix(file.toString(), LITMUS_SUFFIXES)) {
+        if (CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
             return "such a file needs a class whose name ends in Test and "
                     + "that extends dev.pagetwin.checker.linux.jqwik.LitmusContract, "
                     + "from the artifact dev.pagetwin:pagetwin-linux-jqwik, and belongs in its litmusTests(), by default "
@@ -121,22 +116,14 @@ final class UnusedTestFileFinder {
         return "end a test's name in .cex, .steps or .litmus, and a note's in .md";
     }
 
-    private static boolean hasSuffixIgnoringCase(Path file, List<String> suffixes) {
-        return JunitCheck.hasSuffix(file.toString().toLowerCase(Locale.ROOT), suffixes);
-    }
-
     /** A README, the HTML report of a counterexample, or a hidden file such as .gitkeep. */
     private static boolean isNote(Path file) {
         String name = String.valueOf(file.getFileName());
-        return name.startsWith(".") || JunitCheck.hasSuffix(name, List.of(".md", ".html"));
+        return name.startsWith(".") || CexFiles.hasSuffix(file, List.of(".md", ".html"));
     }
 
     private static List<Path> filesBelow(Path directory) {
-        try {
-            return Files.isDirectory(directory) ? JunitCheck.filesBelow(directory) : List.of();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Files.isDirectory(directory) ? CexFiles.walk(directory) : List.of();
     }
 
     private static Path absolute(Path path) {

@@ -65,7 +65,7 @@ class UnrunFilesTest {
         "src/test/counterexamples/a.cex.txt, end a test's name in",
         "src/test/litmus/a.lit, end a test's name in",
         "own-litmus/a, end a test's name in",
-        "src/test/a.CEX, end a test's name in"
+        "src/test/a.CEX, such a file needs a class"
     })
     void aFileThatNothingRunsGetsOneLine(String name, String advice) throws IOException {
         Path file = add(name);

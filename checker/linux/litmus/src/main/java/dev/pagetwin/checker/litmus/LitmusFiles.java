@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.model.cex.CexTextRules;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -22,10 +21,10 @@ public final class LitmusFiles {
             throw new BadInput(file + ": no such file");
         }
         CexFiles.Input input = CexFiles.readUnparsed(file);
-        if (input.bytes().length > Counterexamples.MAX_BYTES) {
-            throw new BadInput(input.name() + ": has more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
-                    + ", which is too large for a litmus test");
+        try {
+            return Litmus.parse(input.name(), CexTextRules.decode(input.name(), input.bytes()));
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
         }
-        return Litmus.parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
     }
 }

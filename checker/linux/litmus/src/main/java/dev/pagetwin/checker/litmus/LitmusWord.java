@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.model.cex.CexTextRules;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,11 +17,14 @@ record LitmusWord(String file, int line, int column, String text) {
 
     /** Splits a line into words. A comment, from {@code #} to the end of the line, is dropped. */
     static List<LitmusWord> split(String file, int line, String text) {
-        String beforeComment = text.split("#", -1)[0];
-        return WORD.matcher(beforeComment)
-                .results()
-                .map(found -> new LitmusWord(file, line, found.start() + 1, found.group()))
-                .toList();
+        try {
+            return WORD.matcher(CexTextRules.withoutComment(file, line, text))
+                    .results()
+                    .map(found -> new LitmusWord(file, line, found.start() + 1, found.group()))
+                    .toList();
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
     }
 
     /**

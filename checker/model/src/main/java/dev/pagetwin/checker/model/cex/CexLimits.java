@@ -51,8 +51,14 @@ public final class CexLimits {
     /** The most steps in a file. */
     public static final int MAX_STEPS = 50_000;
 
-    /** The largest file: 4 MB. */
-    public static final int MAX_FILE_BYTES = 1 << 22;
+    /** The largest file or mail: 16 MB. */
+    public static final int MAX_FILE_BYTES = 1 << 24;
+
+    /** The most lines in a file. More short lines would not fit in a heap of 256 MB. */
+    static final int MAX_LINES = 400_000;
+
+    /** The most counterexamples in one file or mail. */
+    static final int MAX_COUNTEREXAMPLES = 1000;
 
     private CexLimits() {}
 }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.regex.Matcher;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -17,7 +20,67 @@ public final class CexTextRules {
 
     private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
 
+    /** An optional number, a name (group 1), arguments, and an optional result or comment. */
+    private static final Pattern STEP =
+            Pattern.compile("\\s*+(?:[0-9]++\\s++)?([a-z.-]++)(?:\\s++[a-z-]++=\\S*+)*+\\s*+(?:[=#].*)?");
+
+    /** What {@link InputText} makes of a byte that is not UTF-8. */
+    static final char INVALID_BYTE = '\ufffd';
+
     private CexTextRules() {}
+
+    /**
+     * The text of a counterexample, step file or litmus test.
+     *
+     * @throws CexException if the input is too long, or is not text
+     */
+    public static String decode(String file, byte[] bytes) throws CexException {
+        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
+            throw new CexException(file, 1, 1, "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
+        }
+        String text = InputText.decode(bytes);
+        if (text.chars().limit(8).anyMatch(c -> c == 0)) {
+            throw new CexException(file, 1, 1, "UTF-16 or binary data", "UTF-8 text");
+        }
+        requireFewLines(file, text);
+        return text;
+    }
+
+    static void requireFewLines(String file, String text) throws CexException {
+        if (text.lines().count() > CexLimits.MAX_LINES) {
+            throw new CexException(file, 1, 1, "the file has more than " + CexLimits.MAX_LINES + " lines");
+        }
+    }
+
+    /**
+     * Cuts the comment off a line of a step file or litmus test.
+     *
+     * @throws CexException if the rest has a character that cannot be seen, such as a no-break space
+     */
+    public static String withoutComment(String file, int lineNumber, String line) throws CexException {
+        String text = line.split("#", 2)[0].replace('\t', ' ').stripTrailing();
+        for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+            int c = text.codePointAt(at);
+            if (c == INVALID_BYTE) {
+                throw invalidByte(file, lineNumber, at + 1);
+            }
+            if (!isVisible(c)) {
+                String name = String.format(Locale.ROOT, "U+%04X %s", c, Character.getName(c));
+                throw new CexException(file, lineNumber, at + 1, name, "visible text or a plain space");
+            }
+        }
+        return text;
+    }
+
+    static CexException invalidByte(String file, int line, int column) {
+        return new CexException(file, line, column, "a byte of another encoding", "UTF-8 text");
+    }
+
+    /** Whether a line has the form of a step, and so must not be taken for prose. */
+    public static boolean looksLikeStep(String line) {
+        Matcher step = STEP.matcher(line);
+        return step.matches() && ("finish".equals(step.group(1)) || Ops.named(String.valueOf(step.group(1))) != null);
+    }
 
     /** The length in Unicode code points, which is what the limits on the length of text count. */
     static int length(String text) {

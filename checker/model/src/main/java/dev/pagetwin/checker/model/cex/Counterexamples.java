@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.List;
+import dev.pagetwin.checker.common.result.InputText;
+import dev.pagetwin.checker.common.host.AtomicFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -9,7 +12,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
-import java.util.regex.Pattern;
 
 /**
  * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their
@@ -23,12 +25,9 @@ public final class Counterexamples {
     /** The size limit of a file. */
     public static final int MAX_BYTES = CexLimits.MAX_FILE_BYTES;
 
-    /**
-     * The first line of the other kind of counterexample, which lists system calls for a real kernel:
-     * {@code cex syscalls} and a version number. Group 1 is the prefix with which a mail quotes the line, such as
-     * {@code "> "}. It has up to 40 characters that are neither letters nor digits.
-     */
-    public static final Pattern SYSCALLS_HEADER = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
+    /** The error of a command that takes one counterexample, and has got several. */
+    public static final String ONLY_ONE =
+            "found a second counterexample, expected one; replay runs them all, or save one in a file of its own";
 
     private Counterexamples() {}
 
@@ -41,15 +40,36 @@ public final class Counterexamples {
      * Parses a counterexample file, or an email that contains one.
      *
      * @param file the name to use in errors
-     * @throws CexException if the text holds no valid counterexample, or one that is too long
+     * @throws CexException if the text holds no valid counterexample, several different ones, or one that is too long
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
-        Counterexample cex = parseFileOrMail(file, bytes);
-        // Printing pads the columns, so a file can grow when it is saved again. A small file is safe: it would fit
-        // even if each byte grew to a full line.
-        boolean isSmallFile = bytes.length < CexLimits.MAX_FILE_BYTES / CexLimits.MAX_LINE_LENGTH;
-        if (!isSmallFile) {
-            requireFitsWhenPrinted(file, cex);
+        List<CexExcerpt> excerpts = CexExcerpt.findAll(file, bytes);
+        if (excerpts.isEmpty()) {
+            // The parser says what it finds in place of the first line.
+            List<String> lines = InputText.decode(bytes).lines().toList();
+            return parse(new CexExcerpt(file, file, lines, 1, "", /* isPlain= */ true, /* hasSystemCalls= */ false));
+        }
+        Counterexample first = parse(excerpts.getFirst());
+        for (CexExcerpt other : excerpts.subList(1, excerpts.size())) {
+            // A reply may quote the same counterexample again.
+            if (other.hasSystemCalls() || !parse(other).equals(first)) {
+                throw new CexException(file, other.firstLine(), 1, ONLY_ONE);
+            }
+        }
+        return first;
+    }
+
+    /**
+     * Parses one of the counterexamples in a file.
+     *
+     * @throws CexException if it is malformed or too long
+     */
+    public static Counterexample parse(CexExcerpt excerpt) throws CexException {
+        Counterexample cex = parseAsWrittenOrRejoined(excerpt);
+        // Printing pads the columns, so a file can grow when it is saved again. A few lines fit even at full length,
+        // with 4 bytes for each character.
+        if (excerpt.lines().size() > CexLimits.MAX_FILE_BYTES / CexLimits.MAX_LINE_LENGTH / 4) {
+            requireFitsWhenPrinted(excerpt.file(), cex);
         }
         return cex;
     }
@@ -63,38 +83,26 @@ public final class Counterexamples {
         return parse(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Parses the input as a plain file. If that fails, looks for a counterexample in each part of it as an email. */
-    private static Counterexample parseFileOrMail(String file, byte[] bytes) throws CexException {
-        LineCursor lines = LineCursor.of(file, bytes);
-        CexException errorAsPlainFile;
+    private static Counterexample parseAsWrittenOrRejoined(CexExcerpt excerpt) throws CexException {
+        CexException error;
         try {
-            return CexParser.parse(lines);
-        } catch (CexException e) {
-            errorAsPlainFile = e;
-        }
-        CexException firstErrorInMail = null;
-        for (String part : MimeDecoder.decode(file, bytes)) {
-            LineCursor unquoted = Unquoter.findCounterexample(file, part);
-            if (unquoted == null) {
-                continue;
-            }
+            return CexParser.parse(Unquoter.unquote(excerpt, /* rejoinsLines= */ false));
+        } catch (CexException asWritten) {
             try {
-                return CexParser.parse(unquoted);
-            } catch (CexException e) {
-                if (firstErrorInMail == null) {
-                    firstErrorInMail = e;
-                }
+                return CexParser.parse(Unquoter.unquote(excerpt, /* rejoinsLines= */ true));
+            } catch (CexException rejoined) {
+                error = excerpt.isPlain() ? asWritten : rejoined;
             }
         }
-        // Nothing could be parsed. Report the error that fits what the input seems to be.
-        if (firstErrorInMail == null || lines.startsLikePlainFile()) {
-            throw errorAsPlainFile;
-        }
-        throw firstErrorInMail;
+        int index = error.line() - excerpt.firstLine();
+        String line = index >= 0 && index < excerpt.lines().size() ? excerpt.lines().get(index) : "";
+        int invalid = line.indexOf(CexTextRules.INVALID_BYTE);
+        throw invalid < 0 ? error : CexTextRules.invalidByte(excerpt.file(), error.line(), invalid + 1);
     }
 
     private static void requireFitsWhenPrinted(String file, Counterexample cex) throws CexException {
-        int canonicalBytes = toUtf8(cex).length;
+        String canonical = print(cex);
+        int canonicalBytes = canonical.getBytes(StandardCharsets.UTF_8).length;
         if (canonicalBytes > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(
                     file,
@@ -102,6 +110,11 @@ public final class Counterexamples {
                     /* column= */ 1,
                     canonicalBytes + " bytes in canonical form",
                     "at most " + CexLimits.MAX_FILE_BYTES);
+        }
+        long canonicalLines = canonical.lines().count();
+        if (canonicalLines > CexLimits.MAX_LINES) {
+            throw new CexException(
+                    file, 1, 1, canonicalLines + " lines in canonical form", "at most " + CexLimits.MAX_LINES);
         }
     }
 
@@ -137,7 +150,7 @@ public final class Counterexamples {
     public static CexFile read(String name, InputStream in) throws IOException, CexException {
         // Read one byte past the limit to detect oversized input.
         byte[] bytes = in.readNBytes(CexLimits.MAX_FILE_BYTES + 1);
-        return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
+        return new CexFile(name, InputText.decode(bytes), parse(name, bytes));
     }
 
     private static byte[] toUtf8(Counterexample cex) {

@@ -1,14 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CoderResult;
-import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A cursor over the lines of a counterexample file, for the {@link CexParser}. A long line may be wrapped, and then
@@ -20,19 +14,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *          clears VM_MTE
  * </pre>
  *
- * <p>The cursor rejects anything but plain text: invalid UTF-8, invisible characters, tabs and trailing spaces.
+ * <p>The cursor rejects invisible characters.
  */
 final class LineCursor {
     private final String file;
 
-    /** The physical lines. The last row is what follows the final line feed, so it is empty in a complete file. */
+    /** The physical lines. The last row is empty, and stands for the end of the file. */
     private final List<Row> rows;
-
-    /**
-     * Null if the file is valid UTF-8. Otherwise describes the first invalid byte, such as "byte 0xff". The rows stop
-     * before that byte, which is reported only when the cursor gets there.
-     */
-    private final @Nullable String invalidByte;
 
     /** The index of the next row to read. */
     private int nextRow;
@@ -45,38 +33,11 @@ final class LineCursor {
      */
     record Row(String text, int number, int charactersCut) {}
 
-    private LineCursor(String file, List<Row> rows, @Nullable String invalidByte) {
+    /** @param file the name to use in errors */
+    LineCursor(String file, List<Row> found) {
         this.file = file;
-        this.rows = rows;
-        this.invalidByte = invalidByte;
-    }
-
-    /** A cursor over the content of a file. {@code file} is the name to use in errors. */
-    static LineCursor of(String file, byte[] bytes) throws CexException {
-        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
-            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + CexLimits.MAX_FILE_BYTES);
-        }
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        CharBuffer out = CharBuffer.allocate(bytes.length);
-        CoderResult result = StandardCharsets.UTF_8
-                .newDecoder()
-                .onMalformedInput(CodingErrorAction.REPORT)
-                .onUnmappableCharacter(CodingErrorAction.REPORT)
-                .decode(in, out, true);
-        boolean isValidUtf8 = !result.isError();
-        String invalidByte = isValidUtf8 ? null : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
-        List<Row> rows = new ArrayList<>();
-        for (String text : out.flip().toString().split("\n", -1)) {
-            rows.add(new Row(text, rows.size() + 1, /* charactersCut= */ 0));
-        }
-        return new LineCursor(file, rows, invalidByte);
-    }
-
-    /** A cursor over rows that were extracted from an email. Appends the empty last row of a complete file. */
-    static LineCursor of(String file, List<Row> found) {
-        List<Row> rows = new ArrayList<>(found);
-        rows.add(new Row("", found.getLast().number() + 1, /* charactersCut= */ 0));
-        return new LineCursor(file, rows, /* invalidByte= */ null);
+        this.rows = new ArrayList<>(found);
+        rows.add(new Row("", found.isEmpty() ? 1 : found.getLast().number() + 1, /* charactersCut= */ 0));
     }
 
     /**
@@ -121,48 +82,24 @@ final class LineCursor {
         }
     }
 
-    /** Consumes the next row, and checks that it is plain text that ends with a line feed. */
     private Row takeRow(String expected) throws CexException {
         Row row = rows.get(nextRow);
         Line line = asLine(row);
         requireVisible(line);
         if (isAtLastRow()) {
-            throw errorForMissingLineFeed(line, expected);
-        }
-        if (row.text().endsWith(" ")) {
-            int firstTrailingSpace = row.text().stripTrailing().length();
-            throw line.error(firstTrailingSpace, "a space at the end of the line", /* expected= */ "none");
+            throw line.error(0, "the end of the file", expected);
         }
         nextRow++;
         return row;
     }
 
-    /** Whether no line feed is left in the text. */
     private boolean isAtLastRow() {
         return nextRow == rows.size() - 1;
-    }
-
-    /** The error for text that stops at the end of this line, although the caller wants to read a whole line. */
-    private CexException errorForMissingLineFeed(Line line, String expected) {
-        int endOffset = line.text().length();
-        if (invalidByte != null) {
-            return line.error(endOffset, invalidByte, "UTF-8 text");
-        }
-        if (line.text().isEmpty()) {
-            return line.error(endOffset, "the end of the file", expected);
-        }
-        return line.error(endOffset, "the end of the file", "a line feed at the end of the line");
     }
 
     /** A single row as a {@link Line}, which can make errors that point into it. */
     private Line asLine(Row row) {
         return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.charactersCut())));
-    }
-
-    /** Whether the input is a counterexample file and not an email: its first row starts with "cex" and has no CRLF. */
-    boolean startsLikePlainFile() {
-        String first = rows.get(0).text();
-        return first.startsWith("cex") && !first.endsWith("\r");
     }
 
     /** Whether the next line has this prefix. */
@@ -180,12 +117,9 @@ final class LineCursor {
     /** Requires the end of the file. */
     void requireEndOfFile() throws CexException {
         Line line = asLine(rows.get(nextRow));
-        if (!isAtLastRow() || !line.text().isEmpty()) {
+        if (!isAtLastRow()) {
             requireVisible(line);
             throw line.words().rest().unexpected("the end of the file");
-        }
-        if (invalidByte != null) {
-            throw line.error(0, invalidByte, "the end of the file");
         }
     }
 
@@ -194,11 +128,7 @@ final class LineCursor {
         for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
             int c = text.codePointAt(at);
             if (!CexTextRules.isVisible(c)) {
-                throw switch (c) {
-                    case '\r' -> line.error(at, "a carriage return", "lines that end in a line feed alone");
-                    case '\t' -> line.error(at, "a tab", "spaces");
-                    default -> line.error(at, String.format(Locale.ROOT, "U+%04X", c), "visible text");
-                };
+                throw line.error(at, String.format(Locale.ROOT, "U+%04X", c), "visible text");
             }
         }
     }

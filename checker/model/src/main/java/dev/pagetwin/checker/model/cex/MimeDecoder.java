@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.Arrays;
+import dev.pagetwin.checker.common.result.InputText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +22,7 @@ import org.apache.james.mime4j.util.MimeUtil;
  * Extracts the text of a mail or an mbox, so that a counterexample can be read straight from a mail. Each body and
  * attachment is decoded as its MIME headers declare.
  */
-public final class MimeDecoder {
+final class MimeDecoder {
     /**
      * A mail starts with an mbox separator ("From ") or a header field ("Subject:"). We test for this ourselves,
      * because the MIME library, mime4j, would accept any text as headers.
@@ -35,6 +37,11 @@ public final class MimeDecoder {
 
     private MimeDecoder() {}
 
+    static boolean isMail(byte[] bytes) {
+        String start = InputText.decode(Arrays.copyOf(bytes, Math.min(bytes.length, CexLimits.MAX_LINE_LENGTH)));
+        return MAIL_START.matcher(start).lookingAt();
+    }
+
     /**
      * The text of each part, in order. Input that needs no decoding is returned whole, so that the line numbers in
      * errors match the user's file.
@@ -42,9 +49,9 @@ public final class MimeDecoder {
      * @param file the name to use in errors
      * @throws CexException if the mail's MIME parts are malformed or nested too deeply, or mime4j is missing
      */
-    public static List<String> decode(String file, byte[] bytes) throws CexException {
-        String plain = new String(bytes, StandardCharsets.UTF_8);
-        if (!MAIL_START.matcher(plain).lookingAt()) {
+    static List<String> decode(String file, byte[] bytes) throws CexException {
+        String plain = InputText.decode(bytes);
+        if (!isMail(bytes)) {
             return List.of(plain);
         }
         try {
@@ -102,6 +109,10 @@ public final class MimeDecoder {
         }
 
         private void readBody(BodyDescriptor body, InputStream decoded) throws IOException {
+            if (body.getMimeType().equals("text/html") && !parts.isEmpty()) {
+                // This repeats the plain text before it, with markup that no parser reads.
+                return;
+            }
             Charset charset = CharsetUtil.lookup(body.getCharset());
             if (charset == null || charset.equals(StandardCharsets.US_ASCII)) {
                 // An attached counterexample is UTF-8, and seldom declares a charset.

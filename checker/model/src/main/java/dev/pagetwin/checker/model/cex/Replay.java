@@ -151,8 +151,9 @@ public final class Replay {
     private void checkMinimality(Counterexample cex, Design design, FailureIdentity failure, List<String> findings) {
         reportIfDifferent(
                 "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
-        if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
-            // Steps that were chosen by hand need not be minimal.
+        if (cex.minimal().claim() == Minimal.Claim.BY_HAND
+                || ReplayCost.costOfReplay(cex) > ReplayCost.MAX_REPLAY_COST) {
+            // Steps that were chosen by hand need not be minimal. A long file is not worth a run for each step.
             return;
         }
         for (int i = 0; i < cex.steps().size(); i++) {

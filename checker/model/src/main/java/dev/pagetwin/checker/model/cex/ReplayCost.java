@@ -52,15 +52,9 @@ public final class ReplayCost {
 
     // ---- time
 
-    /** An error message if the replay would exceed {@link #MAX_REPLAY_COST}, else null. */
-    public static @Nullable String errorIfTooLongToReplay(Counterexample cex) {
-        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY_COST, cex);
-    }
-
-    /** Like {@link #errorIfTooLongToReplay}, but for running the steps only once. */
+    /** An error message if one run of the steps would exceed {@link #MAX_REPLAY_COST}, else null. */
     public static @Nullable String errorIfTooLongToRun(Counterexample cex) {
-        long costOfRun = costOfStep(cex.bounds()) * cex.steps().size();
-        return messageIfOverLimit(costOfRun, "comparisons in its replay", MAX_REPLAY_COST, cex);
+        return messageIfMoreSteps(cex, MAX_REPLAY_COST / costOfStep(cex.bounds()), "on a machine of this size");
     }
 
     /**
@@ -96,7 +90,8 @@ public final class ReplayCost {
 
     /** An error message if an export of all states would exceed {@link #MAX_EXPORTED_ELEMENTS}, else null. */
     public static @Nullable String errorIfTooLargeToExport(Counterexample cex) {
-        return messageIfOverLimit(elementsInAllStates(cex), "state elements to show", MAX_EXPORTED_ELEMENTS, cex);
+        long maxSteps = Math.max(0, MAX_EXPORTED_ELEMENTS / stateElements(cex.bounds()) - 1);
+        return messageIfMoreSteps(cex, maxSteps, "in a trace of a machine of this size");
     }
 
     /** The number of state elements in the initial state and the state after every step. */
@@ -139,6 +134,11 @@ public final class ReplayCost {
         long ptes = (long) bounds.mms() * bounds.vas();
         long rowsForTags = stateElements(bounds) / TAGS_PER_ROW;
         return ptes + bounds.pages() + bounds.slots() + rowsForTags;
+    }
+
+    private static @Nullable String messageIfMoreSteps(Counterexample cex, long maxSteps, String where) {
+        int steps = cex.steps().size();
+        return steps <= maxSteps ? null : "found " + steps + " steps, expected at most " + maxSteps + " " + where;
     }
 
     private static @Nullable String messageIfOverLimit(long cost, String unit, long limit, Counterexample cex) {

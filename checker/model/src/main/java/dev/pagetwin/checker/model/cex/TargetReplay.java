@@ -32,6 +32,9 @@ public record TargetReplay(
         @Nullable Divergence divergence,
         @Nullable String skipReason,
         @Nullable Counterexample failure) {
+    /** The reason to skip a file that was edited, or that an older model has written. */
+    public static final String STALE = "the file's step results are not the specification's";
+
     /**
      * Runs the steps on the design. The file may have been recorded with any other design or bug.
      *
@@ -94,7 +97,7 @@ public record TargetReplay(
             return "the design's choices give the steps other results";
         }
         return bounds.equals(cex.bounds())
-                ? "the file's step results are not the specification's"
+                ? STALE
                 : "the steps need a swap profile that the design does not have";
     }
 }

@@ -2,9 +2,6 @@ package dev.pagetwin.checker.model.cex;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Recovers a counterexample from the text of an email, where it may be quoted, commented on and rewrapped. For example:
@@ -29,70 +26,53 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * because the parser joins an indented line to the line before it.
  */
 final class Unquoter {
-    /**
-     * Matches the first line, such as {@code > cex 2}. Group 1 is the quote prefix: up to 40 characters that are not
-     * letters or digits.
-     */
-    private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
+    private final CexExcerpt excerpt;
 
-    /** The quote prefix, such as {@code "> "}. */
-    private final String quote;
+    private final boolean rejoinsLines;
 
     /** The lines of the counterexample that have been recovered so far. */
     private final List<LineCursor.Row> rows = new ArrayList<>();
 
     private final Position position = new Position();
 
-    private Unquoter(String quote) {
-        this.quote = quote;
+    private Unquoter(CexExcerpt excerpt, boolean rejoinsLines) {
+        this.excerpt = excerpt;
+        this.rejoinsLines = rejoinsLines;
     }
 
-    /** The lines of the first counterexample in the text, or null. */
-    static @Nullable LineCursor findCounterexample(String file, String text) {
-        String[] lines = text.split("\r?\n", -1);
-        for (int i = 0; i < lines.length; i++) {
-            Matcher firstLine = FIRST_LINE.matcher(lines[i]);
-            if (firstLine.matches()) {
-                String quote = String.valueOf(firstLine.group(1));
-                return LineCursor.of(file, new Unquoter(quote).unquoteFrom(lines, i));
-            }
+    /** @param rejoinsLines whether to take a line that is out of place for the second half of a wrapped line */
+    static LineCursor unquote(CexExcerpt excerpt, boolean rejoinsLines) {
+        Unquoter unquoter = new Unquoter(excerpt, rejoinsLines);
+        List<String> lines = excerpt.lines();
+        // A letter goes on after the counterexample. In a plain file, the parser must see such text, and refuse it.
+        for (int i = 0; i < lines.size() && (excerpt.isPlain() || !unquoter.position.isPastEnd()); i++) {
+            unquoter.addIfQuoted(lines.get(i), excerpt.firstLine() + i);
         }
-        return null;
-    }
-
-    /** Recovers the counterexample that begins at the index {@code start} of the email's lines. */
-    private List<LineCursor.Row> unquoteFrom(String[] lines, int start) {
-        for (int i = start; i < lines.length && !position.isPastEnd(); i++) {
-            addIfQuoted(lines[i], /* lineNumber= */ i + 1);
-        }
-        return rows;
+        return new LineCursor(excerpt.file(), unquoter.rows);
     }
 
     /** Adds a line of the email to {@link #rows}, unless it is a reply or empty. */
     private void addIfQuoted(String line, int lineNumber) {
+        String quote = excerpt.quote();
         // A quoted line may lack the space after the quote mark.
         String quoteOfLine = line.startsWith(quote) ? quote : quote.stripTrailing();
         if (!line.startsWith(quoteOfLine)) {
             return;
         }
-        String text = undoWhitespaceChanges(line.substring(quoteOfLine.length()));
-        if (text.isEmpty()) {
+        String text = line.substring(quoteOfLine.length()).replace('\t', ' ').stripTrailing();
+        if (text.isEmpty() || (position.isPastEnd() && CexExcerpt.isBlankOrComment(text))) {
             return;
         }
-        boolean isSecondHalf = !rows.isEmpty() && !position.isStartOfLine(text);
+        // A mailer may leave a single word such as "fault" on a line, but hardly a step with arguments.
+        boolean isStep = CexTextRules.looksLikeStep(text) && (excerpt.isPlain() || text.contains("="));
+        boolean isSecondHalf =
+                rejoinsLines && !rows.isEmpty() && !isStep && !position.isPastEnd() && !position.isStartOfLine(text);
         if (isSecondHalf) {
             addSecondHalf(text, lineNumber, quoteOfLine.length());
         } else {
             rows.add(new LineCursor.Row(text, lineNumber, /* charactersCut= */ quoteOfLine.length()));
             position.advancePast(text);
         }
-    }
-
-    /** Mail programs insert tabs, non-breaking spaces, byte order marks and zero-width spaces. */
-    private static String undoWhitespaceChanges(String text) {
-        return text.replaceAll("[\\t\\u00a0]", " ")
-                .replaceAll("[\\ufeff\\u200b]", "")
-                .stripTrailing();
     }
 
     /** Adds the second half of a wrapped line, in the form that the parser reads as a continuation. */
@@ -157,7 +137,7 @@ final class Unquoter {
 
         /** Moves past a line of the original file. */
         void advancePast(String text) {
-            if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
+            if (text.equals(CexPrinter.SECTION_SEPARATOR) && !isPastEnd()) {
                 section = Section.values()[section.ordinal() + 1];
             } else if (section == Section.STEPS) {
                 if (startsNextStep(text)) {

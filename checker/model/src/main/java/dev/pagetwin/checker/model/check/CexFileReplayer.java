@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -12,7 +13,6 @@ import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -21,7 +21,6 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
-import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,57 +54,73 @@ public final class CexFileReplayer {
     /** One result for each file so far. */
     private final List<TestResult> tests = new ArrayList<>();
 
-    /** See {@link #readErrors()}. */
-    private final List<String> readErrors = new ArrayList<>();
+    private final UnrunFiles unrun = new UnrunFiles();
+
+    private final StepFileRunner stepFiles;
+
+    private boolean hasCounterexample;
 
     /** What {@link #replayOnDesign} has run, except skipped files. {@link #showDesignOutput} runs these again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
-    public CexFileReplayer(@Nullable Design chosenDesign, Compare compare) {
+    private CexFileReplayer(@Nullable Design chosenDesign, Compare compare, RunContext context) {
         this.chosenDesign = chosenDesign;
         this.compare = compare;
+        this.stepFiles =
+                new StepFileRunner(chosenDesign == null ? Designs.reference() : chosenDesign, compare, context);
     }
 
-    /** Replays every file, even if some cannot be read. */
+    /**
+     * Runs every test in the files, and reports those that it refuses.
+     *
+     * @throws BadInput if it refuses all tests
+     */
     static CexFileReplayer replayAll(
             List<Path> files, @Nullable Design chosenDesign, Compare compare, RunContext context) {
-        CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare);
-        for (Path file : files) {
-            if (context.stop().shouldStop()) {
-                break;
+        CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare, context);
+        for (int i = 0; i < files.size() && !context.stop().shouldStop(); i++) {
+            Path file = files.get(i);
+            context.progress().at("replaying " + file.getFileName(), i, files.size());
+            if (files.size() > 1 && CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
+                replayer.unrun.skip(file.toString(), UnrunFiles.NEEDS_RUN);
+            } else {
+                replayer.unrun.attempt(file.toString(), file, () -> replayer.replayFile(file));
             }
-            context.progress().at("replaying " + file.getFileName(), replayer.tests.size(), files.size());
-            replayer.replay(file);
         }
+        replayer.unrun.rejectIfNothingRuns(replayer.tests.size());
+        replayer.unrun.reportErrors(context);
+        replayer.tests.addAll(replayer.unrun.results());
         return replayer;
     }
 
-    /** Replays one file, and records and returns its result. */
-    public TestResult replay(Path file) {
-        TestResult result = replayFile(file);
-        tests.add(result);
-        return result;
+    private void replayFile(Path path) {
+        CexFiles.Input input = CexFiles.readUnparsed(path);
+        if (StepFileRunner.isStepFile(input)) {
+            tests.add(stepFiles.run(Path.of(input.name()), input.bytes()));
+            return;
+        }
+        hasCounterexample = true;
+        List<CexExcerpt> excerpts = input.excerpts();
+        if (excerpts.isEmpty()) {
+            // The parser says what the file has in place of a counterexample.
+            tests.add(replay(input.parseSteps()));
+        }
+        for (CexExcerpt excerpt : excerpts) {
+            String label = excerpt.label();
+            if (excerpt.hasSystemCalls()) {
+                unrun.skip(label, "a program of system calls needs pagetwin linux replay");
+            } else {
+                unrun.attempt(label, path, () -> {
+                    TestResult result = replay(input.parseSteps(excerpt));
+                    tests.add(excerpts.size() == 1 ? result : result.withName(label));
+                });
+            }
+        }
     }
 
-    private TestResult replayFile(Path path) {
-        try {
-            CexFiles.Input input = CexFiles.readUnparsed(path);
-            // A file holds either steps of the model, or system calls for a real kernel. Only steps can be replayed
-            // here.
-            if (input.hasSystemCalls()) {
-                return ModelVerdicts.judge(
-                        new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
-            }
-            CexFile file = input.parseSteps();
-            Design given = chosenDesign;
-            return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
-        } catch (BadInput e) {
-            readErrors.addAll(e.lines());
-            TestResult result = ModelVerdicts.judge(
-                    new UnusableFile(path.toString(), e.lines().get(0)));
-            // The location makes the report point at the file.
-            return result.withLocation(Locations.ofStaleFile(path.toString()));
-        }
+    private TestResult replay(CexFile file) {
+        Design given = chosenDesign;
+        return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
     }
 
     /**
@@ -197,9 +212,9 @@ public final class CexFileReplayer {
         return seededBugs.notReproduced();
     }
 
-    /** The lines of the error messages for the files that could not be read or run. */
-    List<String> readErrors() {
-        return readErrors;
+    /** Whether a file was not a step file, and so has named its own design. */
+    boolean hasCounterexample() {
+        return hasCounterexample;
     }
 
     /** The counts and, without a user's design, which seeded bugs were reproduced. */
@@ -208,7 +223,7 @@ public final class CexFileReplayer {
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
-        int testsRun = (int) tests.stream().filter(test -> !test.isSkipped()).count();
+        int testsRun = (int) tests.stream().filter(test -> !test.isSkipped() && !test.isInconclusive()).count();
         return new ReplaySummary(
                 testsRun,
                 /* filesAsExpected= */ testsRun - problems.size(),
@@ -220,7 +235,13 @@ public final class CexFileReplayer {
 
     private Map<String, Integer> countSkipsByReason() {
         Map<String, Integer> skips = new LinkedHashMap<>();
-        tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
+        for (TestResult test : tests) {
+            if (test.isSkipped() && test.message().equals(TargetReplay.STALE)) {
+                skips.put(test.name() + ": " + test.message() + "; record it again or delete it", 1);
+            } else if (test.isSkipped()) {
+                skips.merge(test.message(), 1, Integer::sum);
+            }
+        }
         return skips;
     }
 }

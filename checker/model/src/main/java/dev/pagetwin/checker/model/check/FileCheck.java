@@ -27,7 +27,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
     /**
      * Runs every file, even if some cannot be read.
      *
-     * @throws BadInput if the only file cannot be run
+     * @throws BadInput if no test can be run
      */
     public RunResult run(List<Path> files) {
         return Watchdog.watch(() -> runEach(files));
@@ -35,26 +35,10 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
 
     private RunResult runEach(List<Path> files) {
         Design design = selected == null ? Designs.reference() : selected;
-        StepFileRunner stepFiles = new StepFileRunner(design, compare, context);
-        CexFileReplayer replayer = new CexFileReplayer(selected, compare);
-        List<TestResult> tests = new ArrayList<>();
-        for (Path file : files) {
-            if (context.stop().shouldStop()) {
-                break;
-            }
-            context.progress().at(String.valueOf(file.getFileName()), tests.size(), files.size());
-            tests.add(
-                    StepFileRunner.isStepFile(file)
-                            ? stepFiles.run(file, /* isOnlyFile= */ files.size() == 1)
-                            : replayer.replay(file));
-        }
+        CexFileReplayer replayer = CexFileReplayer.replayAll(files, selected, compare, context);
         replayer.showDesignOutput();
-        if (files.size() == 1 && !replayer.readErrors().isEmpty()) {
-            throw new BadInput(replayer.readErrors());
-        }
-        replayer.readErrors().forEach(context.errors());
-        tests = withUntestedParts(tests, design);
-        boolean filesChooseDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
+        List<TestResult> tests = withUntestedParts(replayer.tests(), design);
+        boolean filesChooseDesigns = selected == null && replayer.hasCounterexample();
         String subject = filesChooseDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
         String tested = subject + " against the specification";
         return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));

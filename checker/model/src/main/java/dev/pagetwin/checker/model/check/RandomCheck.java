@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -221,15 +220,11 @@ public final class RandomCheck {
         if (directory == null && chosenDesign == null) {
             directory = Counterexamples.directory();
         }
-        CexFileReplayer replayer = CexFileReplayer.replayAll(
-                directory == null ? List.of() : CexFiles.listFilesBelow(directory),
+        return CexFileReplayer.replayAll(
+                directory == null ? List.of() : CexFiles.listTestsBelow(directory, CexFiles.REPLAYED),
                 chosenDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
-        if (!replayer.readErrors().isEmpty()) {
-            throw new BadInput(replayer.readErrors());
-        }
-        return replayer;
     }
 
     /** The workers that run the random tests: the cluster's workers if there is a cluster, and else local threads. */

@@ -78,12 +78,14 @@ record RandomCheckReporter(
         CheckReport.Failure failure = report.failure();
         List<RunPage.CexLink> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
         Throughput throughput = findings.budgeted().throughput();
+        boolean hasUndecidedFile = tests.stream().noneMatch(TestResult::isNewFailure)
+                && findings.replayer().tests().stream().anyMatch(TestResult::isInconclusive);
         return new RunResult(
                 tests,
                 summaryLines,
                 // The report's conclusion does not mention known failures. An empty conclusion makes the last line
                 // count the tests instead, including the known failures.
-                tests.stream().anyMatch(TestResult::isKnownFailure) ? "" : report.conclusion(),
+                tests.stream().anyMatch(TestResult::isKnownFailure) || hasUndecidedFile ? "" : report.conclusion(),
                 CheckJson.of(report),
                 verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
     }

@@ -44,11 +44,10 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
             return scope.lines();
         }
         Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
-        // Add the reasons why counterexample files were skipped, except in the self-test. There the usual reason is
-        // that a file needs a real kernel, and the summary already says that no kernel was tested.
-        if (checksChosenDesign) {
-            skipReasons.addAll(report.replayed().skippedByReason().keySet());
-        }
+        // Add the reasons why files were skipped. The self-test's summary already says that no kernel was tested.
+        report.replayed().skippedByReason().keySet().stream()
+                .filter(reason -> checksChosenDesign || !reason.endsWith("pagetwin linux replay"))
+                .forEach(skipReasons::add);
         // monitorsForReview() names the broken hardware rules that are no failure, but need review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))

@@ -47,7 +47,7 @@ final class SeededBugReplayer {
      */
     TestResult replay(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
-        CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToReplay(cex));
+        CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToRun(cex));
         // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
         // check, which tests only the results and the failure.
         List<String> problems = verifier.findings(cex, design, Designs.reference());
@@ -55,6 +55,7 @@ final class SeededBugReplayer {
         if (!problems.isEmpty() && !Reproduction.reproduces(cex, design, Designs.reference())) {
             // The signature is the text by which a user can list this failure as known.
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
+                    .withDetail("If the file is out of date, record it again or delete it.")
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.ofStaleFile(file.name()));
             notReproduced.add(result);

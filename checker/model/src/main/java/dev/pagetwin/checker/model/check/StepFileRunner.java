@@ -26,6 +26,11 @@ import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,38 +59,33 @@ public final class StepFileRunner {
      * program of system calls) can look like a step file.
      */
     public static boolean isStepFile(Path file) {
-        if (file.toString().endsWith(StepFile.EXTENSION)) {
-            return true;
-        }
-        return !file.toString().endsWith(".litmus")
-                && Files.isRegularFile(file)
-                && Files.isReadable(file)
-                && StepFile.hasOnlySteps(CexFiles.readUnparsed(file).bytes());
+        return CexFiles.hasSuffix(file.toString(), StepFile.EXTENSION)
+                || (Files.isRegularFile(file) && Files.isReadable(file) && isStepFile(CexFiles.readUnparsed(file)));
     }
 
     /** Like {@link #isStepFile(Path)}, for input that has been read, such as standard input. */
     public static boolean isStepFile(CexFiles.Input input) {
-        return input.name().endsWith(StepFile.EXTENSION)
-                || (!input.name().endsWith(".litmus") && StepFile.hasOnlySteps(input.bytes()));
+        if (CexFiles.hasSuffix(input.name(), StepFile.EXTENSION)) {
+            return true;
+        }
+        if (CexFiles.hasSuffix(input.name(), ".litmus")) {
+            return false;
+        }
+        try {
+            return StepFile.hasOnlySteps(input.bytes());
+        } catch (CexException _) {
+            // Unless this is a counterexample, let the parser of steps name the cause.
+            try {
+                return input.excerpts().isEmpty();
+            } catch (BadInput _) {
+                return false;
+            }
+        }
     }
 
-    /**
-     * Runs one file. If the file is malformed, prints the error and returns a result that says so. The caller can then
-     * go on with other files.
-     *
-     * @throws BadInput if the file is malformed and {@code isOnlyFile} is true
-     */
-    TestResult run(Path path, boolean isOnlyFile) {
-        try {
-            CexFiles.Input input = CexFiles.readUnparsed(path);
-            return report(input.name(), StepFileOutcome.of(input, design, compare));
-        } catch (BadInput e) {
-            if (isOnlyFile) {
-                throw e;
-            }
-            String.valueOf(e.getMessage()).lines().forEach(context.errors());
-            return ModelVerdicts.judge(new UnusableFile(path.toString(), "the steps cannot be run"));
-        }
+    /** @throws BadInput if the file is malformed, or has a step that is not possible */
+    TestResult run(Path path, byte[] bytes) {
+        return report(path.toString(), StepFileOutcome.of(new CexFiles.Input(path.toString(), bytes), design, compare));
     }
 
     /** For the command {@code shrink}, which passes if it has written a file that fails. */

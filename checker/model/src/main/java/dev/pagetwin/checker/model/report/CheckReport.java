@@ -144,7 +144,13 @@ public record CheckReport(
         if (checksChosenDesign()) {
             return design + " fails " + Phrases.count(count, "replayed counterexample");
         }
-        return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
+        String stale = Phrases.count(count, "counterexample") + (count == 1 ? " does not" : " do not") + " reproduce";
+        // Each line is a file's name, a colon and the reason.
+        List<String> files = replayed.unexpectedResults().stream()
+                .map(line -> line.split(": ", 2)[0])
+                .toList();
+        String advice = failure == null ? "pagetwin replay FILE says why" : "fix the failure first";
+        return stale + " (" + Phrases.first(2, files) + "); " + advice;
     }
 
     // ---- gaps

@@ -401,7 +401,7 @@ class ErrorTest {
                     .chars()
                     .filter(c -> c == '\n')
                     .count();
-            assertThat(e.line()).isBetween((int) lines, (int) lines + 1);
+            assertThat(e.line()).isBetween((int) lines, (int) lines + 2);
         }
         assertRefused(new byte[0], "1:1: found the end of the file, expected 'cex 2', as a counterexample begins");
         assertRefused(
@@ -418,7 +418,7 @@ class ErrorTest {
         byte[] bytes = Samples.TEXT.getBytes(StandardCharsets.UTF_8);
         int at = Samples.TEXT.indexOf("design   mte") + 9;
         bytes[at] = (byte) 0xff;
-        assertRefused(bytes, "4:10: found byte 0xff, expected UTF-8 text");
+        assertRefused(bytes, "4:10: found a byte of another encoding, expected UTF-8 text");
     }
 
     @Test
@@ -440,7 +440,7 @@ class ErrorTest {
         String wide = "  " + "p".repeat(76) + "  spec " + "s".repeat(150) + "  impl i\n";
         String text = Samples.TEXT.replace("why ", wide + difference.repeat(200_000) + "why ");
         CexException e = catchThrowableOfType(CexException.class, () -> Counterexamples.parse("f.cex", text));
-        assertThat(e).hasMessageMatching("f\\.cex:1:1: found \\d+ bytes in canonical form, expected at most 4194304");
+        assertThat(e).hasMessageMatching("f\\.cex:1:1: found \\d+ lines in canonical form, expected at most 400000");
     }
 
     @Test

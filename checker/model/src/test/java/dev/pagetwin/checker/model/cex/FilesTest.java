@@ -64,10 +64,10 @@ class FilesTest {
     @Test
     void aFileThatIsTooLargeIsNotReadToItsEnd() throws IOException {
         Path file = directory.resolve("huge.cex");
-        Files.write(file, new byte[5 << 20]);
+        Files.write(file, new byte[17 << 20]);
         assertThatExceptionOfType(CexException.class)
                 .isThrownBy(() -> Counterexamples.load(file))
-                .withMessage(file + ":1:1: found 4194305 bytes, expected at most 4194304");
+                .withMessage(file + ":1:1: the file has more than 16777216 bytes");
     }
 
     @Test

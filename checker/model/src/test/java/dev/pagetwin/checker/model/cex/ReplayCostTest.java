@@ -46,10 +46,7 @@ class ReplayCostTest {
     @Test
     void acceptsExactlyTheMaximumNumberOfSteps() throws CexException {
         assertThat(ReplayCost.costOfStep(TINY)).isEqualTo(20_282);
-        assertThat(ReplayCost.errorIfTooLongToReplay(cex(TINY, 1_215))).isNull();
-        assertThat(ReplayCost.errorIfTooLongToReplay(cex(TINY, 1_216)))
-                .isEqualTo(
-                        "found 30014763904 comparisons in its replay (steps 1216, state elements 5), expected at most 30000000000");
+        assertThat(ReplayCost.errorIfTooLongToRun(cex(TINY, CexLimits.MAX_STEPS))).isNull();
     }
 
     @Test
@@ -59,17 +56,16 @@ class ReplayCostTest {
         assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 158))).isNull();
         assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 159)))
                 .isEqualTo(
-                        "found 4000640 state elements to show (steps 159, state elements 25004), expected at most 4000000");
+                        "found 159 steps, expected at most 158 in a trace of a machine of this size");
     }
 
     @Test
     void theLargestMachineIsCountedWithoutOverflow() throws CexException {
         Bounds largest = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
         Counterexample cex = cex(largest, CexLimits.MAX_STEPS);
-        assertThat(ReplayCost.errorIfTooLongToRun(cex)).isNotNull();
-        assertThat(ReplayCost.errorIfTooLongToReplay(cex))
-                .startsWith("found 1262728694068800000 ")
-                .endsWith("(steps 50000, state elements 570672128), expected at most 30000000000");
+        assertThat(ReplayCost.errorIfTooLongToRun(cex))
+                .isEqualTo("found 50000 steps, expected at most 59 on a machine of this size");
+        assertThat(ReplayCost.costOfReplay(cex)).isEqualTo(1_262_728_694_068_800_000L);
         assertThat(ReplayCost.errorIfTooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.errorIfTooManyOperations(cex)).isNotNull();
         assertThat(ReplayCost.shrinkBudget(largest, CexLimits.MAX_STEPS)).isEqualTo(new ShrinkBudget(1));

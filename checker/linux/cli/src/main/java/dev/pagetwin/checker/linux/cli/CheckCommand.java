@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -165,7 +166,8 @@ final class CheckCommand extends TargetCommand {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
                 WholeKernel kernel = target.kernelOpener(this, context).prepare(search);
-                return kernel.check(target.compilePrograms(userTests, this, context), context);
+                RunResult result = kernel.check(target.compilePrograms(userTests, this, context), context);
+                return userTests.unrun().addTo(result, context);
             }
         });
     }
@@ -187,7 +189,7 @@ final class CheckCommand extends TargetCommand {
     private List<Path> regressions() {
         return counterexamples == null
                 ? LinuxCounterexamples.withThoseOfModel()
-                : CexFiles.listFilesBelow(counterexamples);
+                : CexFiles.listTestsBelow(counterexamples, CexFiles.REPLAYED);
     }
 
     /**

@@ -59,8 +59,8 @@ final class KernelTestRunner implements TestRunner {
         UserTests tests = isWatching
                 ? target.readTests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
-        return reporter.report(
-                context -> kernel.forRun(context).run(target.compilePrograms(tests, command, context), context));
+        return reporter.report(context -> tests.unrun()
+                .addTo(kernel.forRun(context).run(target.compilePrograms(tests, command, context), context), context));
     }
 
     private UserTests readAndValidate(List<Path> files) {

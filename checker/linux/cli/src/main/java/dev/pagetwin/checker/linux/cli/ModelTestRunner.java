@@ -15,8 +15,8 @@ record ModelTestRunner(TargetOptions target, ColumnOptions columns, Reporter rep
         if (!tests.programs().isEmpty()) {
             throw new BadInput("run: a program needs --kernel, or --tree without --source");
         }
-        return reporter.report(
-                context -> new LitmusDesigns(columns.load(target.sources()), context).run(tests.litmus()));
+        return reporter.report(context -> tests.unrun()
+                .addTo(new LitmusDesigns(columns.load(target.sources()), context).run(tests.litmus()), context));
     }
 
     @Override

@@ -125,10 +125,9 @@ final class ReplayCommand extends TargetCommand {
     }
 
     private static void rejectStepFiles(List<Path> inputs) {
-        for (Path file : inputs) {
-            if (file.toString().endsWith(StepFile.EXTENSION)) {
-                throw new BadInput(file + ": model steps do not run with --kernel or --tree; write a litmus test");
-            }
+        if (inputs.stream().allMatch(file -> CexFiles.hasSuffix(file.toString(), StepFile.EXTENSION))) {
+            throw new BadInput(
+                    inputs.getFirst() + ": model steps do not run with --kernel or --tree; write a litmus test");
         }
     }
 

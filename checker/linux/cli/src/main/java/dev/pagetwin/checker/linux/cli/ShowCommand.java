@@ -16,7 +16,6 @@ import dev.pagetwin.checker.linux.search.translate.Untranslatable;
 import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.cex.KernelMail;
-import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.twin.Design;
@@ -84,7 +83,7 @@ final class ShowCommand extends Command {
             return serve();
         }
         Path file = ShowOptions.required(fileArgument);
-        if (file.toString().endsWith(Litmus.EXTENSION)) {
+        if (CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
             throw new BadInput(file + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
         }
         CexFiles.Input contents = CexFiles.readUnparsed(file);

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -11,7 +12,6 @@ import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
-import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -138,14 +138,6 @@ final class TargetOptions {
         if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the test");
         }
-        for (Path file : files) {
-            if (file.toString().endsWith(StepFile.EXTENSION)) {
-                throw new BadInput(file + ": found model steps, expected a litmus test; pagetwin replay runs steps");
-            }
-            if (file.toString().matches("\\S*\\.(patch|diff|mbox)")) {
-                throw new BadInput(file + ": found a patch, expected a litmus test or a program; give it to --patch");
-            }
-        }
         return UserTests.read(files, exhaustive, sources.treeToBuild());
     }
 
@@ -187,8 +179,8 @@ final class TargetOptions {
         if (isStream) {
             return;
         }
-        // read() throws if the file is missing or malformed.
-        boolean holdsSystemCalls = KernelInputs.read(file) instanceof KernelInput.Calls;
+        boolean holdsSystemCalls = KernelInputs.readAll(List.of(file), new UnrunFiles()).stream()
+                .allMatch(KernelInput.Calls.class::isInstance);
         if (holdsSystemCalls && !bootsKernel()) {
             throw new BadInput(file + ": a program of system calls needs --kernel or --tree");
         }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.jqwik;
 
+import java.util.ArrayList;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.jqwik.JunitCheck;
 import dev.pagetwin.checker.jqwik.LockstepChains;
@@ -70,8 +72,11 @@ public abstract class LitmusContract implements RunsLitmusTests {
         Compare compare = strict() ? Compare.STATE : Compare.REFINEMENT;
         LitmusDesigns.DesignUnderTest underTest = new LitmusDesigns.DesignUnderTest(design.name(), design, compare);
         JunitCheck check = new JunitCheck(TEST, reports()); // TEST is the name of this method
-        check.run(context -> new LitmusDesigns(List.of(underTest), check, context)
-                .run(files.stream().map(LitmusFiles::read).toList()));
+        UnrunFiles unrun = new UnrunFiles();
+        List<Litmus> tests = new ArrayList<>();
+        files.forEach(file -> unrun.attempt(file.toString(), file, () -> tests.add(LitmusFiles.read(file))));
+        unrun.rejectIfNothingRuns(tests.size());
+        check.run(context -> unrun.addTo(new LitmusDesigns(List.of(underTest), check, context).run(tests), context));
     }
 
     @Override

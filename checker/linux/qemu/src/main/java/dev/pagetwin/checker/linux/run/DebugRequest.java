@@ -35,6 +35,9 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     /** Rejects what does not suit these inputs, before anything is built. */
     public void check(List<KernelInput> inputs) {
         Gdb stop = gdb;
+        if (stop != null && inputs.size() != 1) {
+            throw new BadInput("--gdb: takes one counterexample, not " + inputs.size());
+        }
         if (stop != null && inputs.get(0) instanceof KernelInput.Calls calls) {
             stop.requireCallExists(calls.cex().finding().program().calls().size());
         }

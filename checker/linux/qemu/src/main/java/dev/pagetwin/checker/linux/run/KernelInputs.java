@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
+import java.util.ArrayList;
+import java.util.List;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
@@ -26,11 +31,49 @@ public final class KernelInputs {
     }
 
     /**
+     * Reads every counterexample in the files. Other tests, and those that are refused, are added to {@code unrun}.
+     *
+     * @throws BadInput if all are refused
+     */
+    public static List<KernelInput> readAll(List<Path> files, UnrunFiles unrun) {
+        List<KernelInput> inputs = new ArrayList<>();
+        for (Path file : files) {
+            if (files.size() > 1 && CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
+                unrun.skip(file.toString(), UnrunFiles.NEEDS_RUN);
+            } else if (CexFiles.hasSuffix(file.toString(), StepFile.EXTENSION)) {
+                unrun.skip(file.toString(), "a step file needs pagetwin replay");
+            } else {
+                unrun.attempt(file.toString(), file, () -> readInto(inputs, file, unrun));
+            }
+        }
+        unrun.rejectIfNothingRuns(inputs.size());
+        return inputs;
+    }
+
+    private static void readInto(List<KernelInput> inputs, Path file, UnrunFiles unrun) {
+        CexFiles.Input input = CexFiles.readUnparsed(file);
+        List<CexExcerpt> excerpts = input.excerpts();
+        if (excerpts.isEmpty()) {
+            // The parser says what the file has in place of a counterexample.
+            inputs.add(new KernelInput.Steps(input.name(), input.parseSteps().counterexample()));
+        }
+        for (CexExcerpt excerpt : excerpts) {
+            unrun.attempt(excerpt.label(), file, () -> inputs.add(parse(input, excerpt)));
+        }
+    }
+
+    private static KernelInput parse(CexFiles.Input input, CexExcerpt excerpt) {
+        return excerpt.hasSystemCalls()
+                ? new KernelInput.Calls(excerpt.label(), KernelMail.parse(excerpt))
+                : new KernelInput.Steps(excerpt.label(), input.parseSteps(excerpt).counterexample());
+    }
+
+    /**
      * Reads a file or a mail, or standard input for {@code -}.
      *
      * @throws BadInput if it cannot be read or parsed
      */
-    public static KernelInput read(Path file) {
+    private static KernelInput read(Path file) {
         CexFiles.Input input = CexFiles.readUnparsed(file);
         KernelCex calls = KernelMail.find(input.name(), input.bytes());
         return calls == null

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.report.SearchReport;
@@ -117,9 +118,10 @@ public final class KernelSearch {
      *     with lockdep, can take them as its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
-        List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()
-                .map(KernelInputs::read)
-                .toList();
+        UnrunFiles unrun = new UnrunFiles();
+        List<KernelInput> counterexamples = KernelInputs.readAll(run.target().counterexampleFiles(), unrun);
+        unrun.reportErrors(context);
+        unrun.results().forEach(run.summary()::add);
         reportSkippedStrategies(run.target().search().strategies());
         Predicate<BitSet> needsMoreCoverage = tree == null ? _ -> false : tree.needsMoreCoverage;
         SearchDriver driver = new SearchDriver(run, new Triage(run, run.target().failFast()), needsMoreCoverage);

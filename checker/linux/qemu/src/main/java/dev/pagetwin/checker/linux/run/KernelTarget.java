@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -75,11 +76,12 @@ public record KernelTarget(
 
     @Override
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
-        List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
+        UnrunFiles unrun = new UnrunFiles();
+        List<KernelInput> inputs = KernelInputs.readAll(files, unrun);
         debug.check(inputs);
         Consumer<KernelRun> command = run -> new KernelReplay(run)
                 .replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
-        return runInNewGuests(context, command, /* passMessage= */ "").resultWithCompleteNotes();
+        return unrun.addTo(runInNewGuests(context, command, /* passMessage= */ "").resultWithCompleteNotes(), context);
     }
 
     @Override

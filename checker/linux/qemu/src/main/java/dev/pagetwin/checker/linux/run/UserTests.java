@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.report.AddressSpaceNote;
@@ -31,10 +33,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     instruction, and not only at a sample of them
  * @param programs the programs as the user has named them
  * @param compiled the compiled programs; empty until {@code compile} has been called
+ * @param unrun the files that were refused or skipped
  */
 public record UserTests(
-        List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled) {
-    public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of());
+        List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled, UnrunFiles unrun) {
+    public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of(), new UnrunFiles());
 
     /** The message of {@code linux run} if all tests pass. */
     public static final String PASSED = "no new failure";
@@ -56,24 +59,30 @@ public record UserTests(
      * or {@code -} for standard input.
      *
      * @param kernelTree the directory of {@code --tree}, or null
-     * @throws BadInput at the first mistake
+     * @throws BadInput if all tests are refused
      */
     public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path kernelTree) {
         List<UserProgram> programs = new ArrayList<>();
         Set<Path> litmusFiles = new LinkedHashSet<>();
+        UnrunFiles unrun = new UnrunFiles();
         for (Path argument : new LinkedHashSet<>(arguments)) {
-            Optional<UserProgram> program = UserProgram.parse(argument.toString(), kernelTree);
-            if (program.isPresent()) {
-                programs.add(program.get());
-            } else {
-                litmusFiles.addAll(litmusFiles(CexFiles.resolveArgument(argument)));
-            }
+            unrun.attempt(argument.toString(), argument, () -> {
+                rejectOtherFormats(argument);
+                Optional<UserProgram> program = UserProgram.parse(argument.toString(), kernelTree);
+                if (program.isPresent()) {
+                    programs.add(program.get());
+                } else {
+                    litmusFiles.addAll(litmusFiles(CexFiles.resolveArgument(argument), unrun));
+                }
+            });
         }
-        List<Litmus> litmus = litmusFiles.stream().map(LitmusFiles::read).toList();
+        List<Litmus> litmus = new ArrayList<>();
+        litmusFiles.forEach(file -> unrun.attempt(file.toString(), file, () -> litmus.add(LitmusFiles.read(file))));
+        unrun.rejectIfNothingRuns(litmus.size() + programs.size());
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive, programs, /* compiled= */ List.of());
+        return new UserTests(litmus, exhaustive, programs, /* compiled= */ List.of(), unrun);
     }
 
     /**
@@ -81,7 +90,7 @@ public record UserTests(
      * {@code --watch} avoids that check with this method, since it reads only the files that the user has just saved.
      */
     public UserTests withExhaustive(boolean everyInstruction) {
-        return new UserTests(litmus, everyInstruction, programs, compiled);
+        return new UserTests(litmus, everyInstruction, programs, compiled, unrun);
     }
 
     /**
@@ -101,11 +110,31 @@ public record UserTests(
                     new CompiledProgram(program.name(), builder.build(program), Selftests.isInBase(program, changes)));
         }
         ready.addAll(selftests);
-        return new UserTests(litmus, exhaustive, programs, ready);
+        return new UserTests(litmus, exhaustive, programs, ready, unrun);
     }
 
-    private static List<Path> litmusFiles(Path path) {
-        return Files.isDirectory(path) ? CexFiles.listFilesBelow(path, Litmus.EXTENSION) : List.of(path);
+    private static void rejectOtherFormats(Path file) {
+        if (CexFiles.hasSuffix(file.toString(), StepFile.EXTENSION)) {
+            throw new BadInput(file + ": found model steps, expected a litmus test; pagetwin replay runs steps");
+        }
+        if (file.toString().matches("\\S*\\.(patch|diff|mbox)")) {
+            throw new BadInput(file + ": found a patch, expected a litmus test or a program; give it to --patch");
+        }
+    }
+
+    private static List<Path> litmusFiles(Path path, UnrunFiles unrun) {
+        if (!Files.isDirectory(path)) {
+            return List.of(path);
+        }
+        List<Path> files = new ArrayList<>();
+        for (Path file : CexFiles.listTestsBelow(path, CexFiles.LITMUS)) {
+            if (CexFiles.hasSuffix(file, CexFiles.REPLAYED)) {
+                unrun.skip(file.toString(), "a counterexample or step file needs replay");
+            } else {
+                files.add(file);
+            }
+        }
+        return files;
     }
 
     public boolean isEmpty() {

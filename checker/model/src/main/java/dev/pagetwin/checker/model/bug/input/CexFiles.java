@@ -1,5 +1,15 @@
 package dev.pagetwin.checker.model.bug.input;
 
+import java.nio.file.FileVisitOption;
+import java.nio.file.FileSystemLoopException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.FileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Locale;
+import java.util.Set;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
+import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -7,17 +17,13 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.MimeDecoder;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -31,6 +37,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * a real kernel. This class parses the first kind, and only recognises the second. Either kind may come inside a mail.
  */
 public final class CexFiles {
+    private static final List<String> MAILS = List.of(".mbox", ".mbx", ".eml");
+
+    /** The suffixes of the files that {@code replay} runs. A mail counts if it has a counterexample. */
+    public static final List<String> REPLAYED = List.of(Counterexamples.EXTENSION, ".steps", ".mbox", ".mbx", ".eml");
+
+    public static final List<String> LITMUS = List.of(".litmus");
+
     private CexFiles() {}
 
     /**
@@ -49,7 +62,10 @@ public final class CexFiles {
      */
     public static Input readUnparsed(Path file) {
         if (Files.isDirectory(file)) {
-            throw new BadInput(file + ": found a directory, expected a counterexample file");
+            String problem = Files.isReadable(file)
+                    ? "found a directory, expected a counterexample file"
+                    : "cannot be read, permission denied";
+            throw new BadInput(file + ": " + problem);
         }
         try {
             if (file.toString().equals("-")) {
@@ -95,16 +111,32 @@ public final class CexFiles {
          * @throws BadInput if the input is a malformed mail
          */
         public boolean hasSystemCalls() {
+            return excerpts().stream().anyMatch(CexExcerpt::hasSystemCalls);
+        }
+
+        /**
+         * Every counterexample in the file or mail.
+         *
+         * @throws BadInput if the input is beyond a limit, is not text, or is a malformed mail
+         */
+        public List<CexExcerpt> excerpts() {
             try {
-                if (bytes.length > Counterexamples.MAX_BYTES) {
-                    // parseSteps() will report the oversized input.
-                    return false;
-                }
-                // Look for the first line of a kernel's counterexample in each part of the mail. A plain file counts as
-                // a single part. Mailers may turn spaces into non-breaking spaces (U+00A0), so turn them back.
-                return MimeDecoder.decode(name, bytes).stream()
-                        .flatMap(text -> text.replace('\u00a0', ' ').lines())
-                        .anyMatch(Counterexamples.SYSCALLS_HEADER.asMatchPredicate());
+                return CexExcerpt.findAll(name, bytes);
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+
+        /**
+         * Parses one of the {@link #excerpts} as a counterexample of model steps.
+         *
+         * @throws BadInput if it is malformed
+         */
+        public CexFile parseSteps(CexExcerpt excerpt) {
+            try {
+                // The blank lines keep the line numbers, at which reports point.
+                String text = "\n".repeat(excerpt.firstLine() - 1) + String.join("\n", excerpt.lines()) + "\n";
+                return new CexFile(name, text, Counterexamples.parse(excerpt));
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
@@ -117,7 +149,7 @@ public final class CexFiles {
          */
         public CexFile parseSteps() {
             try {
-                return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), Counterexamples.parse(name, bytes));
+                return new CexFile(name, InputText.decode(bytes), Counterexamples.parse(name, bytes));
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
@@ -145,7 +177,7 @@ public final class CexFiles {
         for (Path given : arguments) {
             Path argument = resolveArgument(given);
             if (Files.isDirectory(argument)) {
-                files.addAll(listFilesBelow(argument));
+                files.addAll(listTestsBelow(argument, REPLAYED));
             } else {
                 files.add(argument);
             }
@@ -184,34 +216,93 @@ public final class CexFiles {
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */
     public static List<Path> listFilesBelow(Path directory) {
-        return listFilesBelow(directory, Counterexamples.EXTENSION);
+        return listFilesBelow(directory, List.of(Counterexamples.EXTENSION));
     }
 
     /**
-     * The files below a directory whose names have this suffix, sorted.
+     * The files below a directory that have one of these suffixes, sorted.
      *
      * @throws BadInput if the directory cannot be read, or has no such file
      */
-    public static List<Path> listFilesBelow(Path directory, String suffix) {
+    public static List<Path> listFilesBelow(Path directory, List<String> suffixes) {
+        return listTestsBelow(directory, suffixes).stream()
+                .filter(file -> hasSuffix(file, suffixes) || Files.isDirectory(file))
+                .toList();
+    }
+
+    /**
+     * The tests of every kind below a directory, sorted. A command names those that it does not run.
+     *
+     * @param required the suffixes of the files that the command runs
+     * @throws BadInput if the directory cannot be read, or has no file that the command runs
+     */
+    public static List<Path> listTestsBelow(Path directory, List<String> required) {
         if (!Files.isDirectory(directory)) {
             throw new BadInput(directory
                     + (Files.exists(directory)
                             ? ": found a file, expected a directory of counterexamples"
                             : ": no such directory"));
         }
-        try (Stream<Path> paths = Files.walk(directory)) {
-            List<Path> files = paths.filter(file -> file.toString().endsWith(suffix))
-                    .filter(Files::isRegularFile)
-                    .sorted()
-                    .toList();
-            if (files.isEmpty()) {
-                throw new BadInput(directory + ": has no " + suffix + " file");
+        List<Path> tests = walk(directory).stream().filter(CexFiles::isTest).toList();
+        if (tests.stream().noneMatch(file -> hasSuffix(file, required) || Files.isDirectory(file))) {
+            List<String> named = required.stream().filter(suffix -> !MAILS.contains(suffix)).toList();
+            throw new BadInput(directory + ": has no " + String.join(" or ", named) + " file");
+        }
+        return tests;
+    }
+
+    private static boolean isTest(Path file) {
+        if (!hasSuffix(file, MAILS)) {
+            return hasSuffix(file, REPLAYED) || hasSuffix(file, LITMUS) || Files.isDirectory(file);
+        }
+        try {
+            return !readUnparsed(file).excerpts().isEmpty();
+        } catch (BadInput _) {
+            // The mail may have a test, so let the command refuse it by name.
+            return true;
+        }
+    }
+
+    /** Whether the name ends in one of these lower-case suffixes, in any case. */
+    public static boolean hasSuffix(Path file, List<String> suffixes) {
+        return suffixes.stream().anyMatch(suffix -> hasSuffix(file.toString(), suffix));
+    }
+
+    public static boolean hasSuffix(String name, String suffix) {
+        return name.toLowerCase(Locale.ROOT).endsWith(suffix);
+    }
+
+    /**
+     * The files of a directory tree, following links, sorted. A broken link and a subdirectory that cannot be read are
+     * listed too, so that they are refused by name.
+     *
+     * @throws BadInput if the directory cannot be read
+     */
+    public static List<Path> walk(Path directory) {
+        List<Path> files = new ArrayList<>();
+        FileVisitor<Path> visitor = new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                // macOS keeps a file's attributes in ._NAME, and Emacs locks it with .#NAME.
+                if (!attributes.isOther() && !String.valueOf(file.getFileName()).matches("\\.[_#].*")) {
+                    files.add(file);
+                }
+                return FileVisitResult.CONTINUE;
             }
-            return files;
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException e) {
+                if (!(e instanceof FileSystemLoopException)) {
+                    files.add(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        };
+        try {
+            Files.walkFileTree(directory, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, visitor);
         } catch (IOException e) {
             throw cannotRead(directory, e);
-        } catch (UncheckedIOException e) {
-            throw cannotRead(directory, new IOException(e.getCause()));
         }
+        return files.stream().sorted().toList();
     }
 }

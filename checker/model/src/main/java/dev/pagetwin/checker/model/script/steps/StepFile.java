@@ -61,8 +61,12 @@ public final class StepFile {
         }
     }
 
-    /** Whether the text has a step, and nothing but steps, settings and comments. */
-    public static boolean hasOnlySteps(byte[] bytes) {
+    /**
+     * Whether the text has a step, and nothing but steps, settings and comments.
+     *
+     * @throws CexException if the text is too long, or has an invisible character
+     */
+    public static boolean hasOnlySteps(byte[] bytes) throws CexException {
         boolean hasStep = false;
         for (Line line : StepFileLines.read(/* name= */ "", bytes)) {
             String keyword = readKeyword(line.words()).text();
@@ -81,13 +85,6 @@ public final class StepFile {
      * @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long
      */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
-        if (bytes.length > CexLimits.MAX_FILE_BYTES) {
-            throw new CexException(
-                    name,
-                    /* line= */ 1,
-                    /* column= */ 1,
-                    "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
-        }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> lines = new ArrayList<>();
         for (Line line : StepFileLines.read(name, bytes)) {

@@ -1,9 +1,10 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.model.cex.CexLimits;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.OldSteps;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -23,25 +24,40 @@ final class StepFileLines {
      */
     private static final Pattern CONTINUATION = Pattern.compile(" +[a-z]*=");
 
+    /** The first row of a counterexample's footer. */
+    private static final Pattern FOOTER_START = Pattern.compile("diverge +step [0-9]+");
+
+    /** A field of the footer, a difference, or a wrapped part of either. */
+    private static final Pattern FOOTER_ROW = Pattern.compile("(harm|why) .*|  \\S.*  spec .*|    (spec|impl) .*");
+
+    /** The indentation of the wrapped part of a field. */
+    private static final String WRAPPED_FIELD = " ".repeat(9);
+
+    /** The longest step or setting, without its comment. */
+    private static final int MAX_LINE_LENGTH = 4000;
+
     private StepFileLines() {}
 
     /**
      * The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is
      * left out.
      */
-    static List<Line> read(String name, byte[] bytes) {
+    static List<Line> read(String name, byte[] bytes) throws CexException {
+        List<String> rows = CexTextRules.decode(name, bytes).lines().toList();
         List<Line> lines = new ArrayList<>();
-        int rowNumber = 0;
-        for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
-            rowNumber++;
-            String withoutComment = row.split("#", 2)[0];
-            String text =
-                    CexTextRules.printable(withoutComment.replace('\t', ' ').stripTrailing());
-            // A separator after the first step starts the footer. A separator before the first step is skipped.
-            if (text.equals(SEPARATOR) && hasStep(lines)) {
-                break;
+        boolean isAfterSeparator = false;
+        boolean isInFooter = false;
+        for (int i = 0; i < rows.size(); i++) {
+            int rowNumber = i + 1;
+            String text = CexTextRules.withoutComment(name, rowNumber, rows.get(i));
+            if (text.isEmpty()) {
+                continue;
             }
-            if (text.isEmpty() || text.equals(SEPARATOR)) {
+            String nextRow = rowNumber < rows.size() ? rows.get(rowNumber) : "";
+            isInFooter = (isInFooter && isFooterRow(text, nextRow))
+                    || (isAfterSeparator && FOOTER_START.matcher(text).matches());
+            isAfterSeparator = text.equals(SEPARATOR);
+            if (isInFooter || isAfterSeparator) {
                 continue;
             }
             if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
@@ -51,20 +67,24 @@ final class StepFileLines {
                 Line.Piece wholeRow = new Line.Piece(/* offset= */ 0, rowNumber, /* charactersBefore= */ 0);
                 lines.add(new Line(name, text, List.of(wholeRow)));
             }
+            if (lines.getLast().text().length() > MAX_LINE_LENGTH) {
+                throw new CexException(name, rowNumber, 1, "the line has more than " + MAX_LINE_LENGTH + " characters");
+            }
+            if (lines.size() > CexLimits.MAX_STEPS + StepSettings.KEYWORDS.size()) {
+                throw new CexException(name, rowNumber, 1, "the file has more than " + CexLimits.MAX_STEPS + " steps");
+            }
         }
         // Translate steps that are written in the syntax of an earlier version of pagetwin.
         return lines.stream().map(OldSteps::inCurrentSyntax).toList();
     }
 
-    /**
-     * Whether any line is a step. Every line counts as a step, except a setting such as {@code bounds pages=4}.
-     */
-    private static boolean hasStep(List<Line> lines) {
-        return !lines.stream().allMatch(StepFileLines::isSetting);
-    }
-
-    private static boolean isSetting(Line line) {
-        return StepSettings.KEYWORDS.contains(line.words().next().text());
+    private static boolean isFooterRow(String text, String nextRow) {
+        if (text.startsWith(WRAPPED_FIELD)) {
+            // A wrapped sentence may end with a single word such as "fault".
+            return !(CexTextRules.looksLikeStep(text) && text.contains("="));
+        }
+        boolean isPathOfDifference = text.startsWith("  ") && nextRow.startsWith("    spec ");
+        return !CexTextRules.looksLikeStep(text) && (isPathOfDifference || FOOTER_ROW.matcher(text).matches());
     }
 
     /** Appends a row to the line that it continues. The new piece records the row's number and indentation. */

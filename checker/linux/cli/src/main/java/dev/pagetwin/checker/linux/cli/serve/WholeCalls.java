@@ -44,7 +44,7 @@ public final class WholeCalls implements Moves {
      * @throws Unsupported if the run is too long to display, or the model lacks a call of the test
      */
     public static ServedModel openFile(@Nullable Path file, @Nullable Design chosenDesign, Compare compare) {
-        if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
+        if (file == null || !CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
             return ServedModelLoader.openFile(file, chosenDesign, compare).withMoves(new WholeCalls());
         }
         Design design = chosenDesign == null ? Designs.reference() : chosenDesign;

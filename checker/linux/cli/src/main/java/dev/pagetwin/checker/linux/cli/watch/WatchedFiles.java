@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
 import dev.pagetwin.checker.linux.series.kbuild.program.LocalHeaders;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
-import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,7 +66,7 @@ final class WatchedFiles implements AutoCloseable {
         // Watch the parent too, in case the directory is replaced.
         events.watch(argument.resolve(".."));
         return events.watchAndListFilesBelow(argument).stream()
-                .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
+                .filter(file -> CexFiles.hasSuffix(file, CexFiles.LITMUS))
                 .sorted()
                 .toList();
     }

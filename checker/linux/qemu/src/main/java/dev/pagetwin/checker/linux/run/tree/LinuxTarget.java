@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -131,12 +132,11 @@ public record LinuxTarget(
 
     @Override
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
-        List<KernelInput> inputs = files.stream()
-                .map(this::requireNotBothFromStdin)
-                .map(KernelInputs::read)
-                .toList();
+        files.forEach(this::requireNotBothFromStdin);
+        UnrunFiles unrun = new UnrunFiles();
+        List<KernelInput> inputs = KernelInputs.readAll(files, unrun);
         debug.check(inputs);
-        return buildAndRun(context, run -> run.replay(inputs, debug).resultWithCompleteNotes());
+        return unrun.addTo(buildAndRun(context, run -> run.replay(inputs, debug).resultWithCompleteNotes()), context);
     }
 
     /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */

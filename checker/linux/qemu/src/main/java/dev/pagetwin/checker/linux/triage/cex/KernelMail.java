@@ -1,14 +1,12 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
+import dev.pagetwin.checker.model.cex.CexExcerpt;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.MimeDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -39,60 +37,53 @@ public final class KernelMail {
     /** Matches a blank line, a signature separator of dashes, or a code fence of backticks. */
     private static final String END_OF_BLOCK = "-*|`+";
 
-    private static final char NO_BREAK_SPACE = '\u00a0';
-    private static final String BYTE_ORDER_MARK = "\ufeff";
-
     private KernelMail() {}
 
     /**
-     * Returns the first kernel counterexample in the input. Returns null if there is none, or if the input is too long.
+     * Returns the kernel counterexample in the input, or null if there is none.
      *
      * @param name the name of the input, for error messages
-     * @throws BadInput if the counterexample is malformed
+     * @throws BadInput if the counterexample is malformed, or the input has another one
      */
     public static @Nullable KernelCex find(String name, byte[] bytes) {
-        if (bytes.length > Counterexamples.MAX_BYTES) {
+        List<CexExcerpt> excerpts = new CexFiles.Input(name, bytes).excerpts();
+        if (excerpts.stream().noneMatch(CexExcerpt::hasSystemCalls)) {
             return null;
         }
-        String plain = new String(bytes, StandardCharsets.UTF_8);
-        if (KernelCex.recognizes(plain)) {
-            return KernelCex.parse(name, plain);
-        }
-        for (String text : decode(name, bytes)) {
-            List<String> mailLines = text.replace(NO_BREAK_SPACE, ' ')
-                    .replace(BYTE_ORDER_MARK, "")
-                    .lines()
-                    .toList();
-            for (int i = 0; i < mailLines.size(); i++) {
-                Matcher header = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
-                if (header.matches()) {
-                    // The text before "cex syscalls", such as "> ".
-                    String quotePrefix = String.valueOf(header.group(1));
-                    return unquote(name, mailLines, i, quotePrefix);
-                }
+        KernelCex first = null;
+        for (CexExcerpt excerpt : excerpts) {
+            KernelCex cex = excerpt.hasSystemCalls() ? parse(excerpt) : null;
+            // A reply may quote the same counterexample again.
+            if (cex == null || (first != null && !cex.equals(first))) {
+                throw new BadInput(name + ": " + Counterexamples.ONLY_ONE);
             }
+            first = cex;
         }
-        return null;
-    }
-
-    private static List<String> decode(String name, byte[] bytes) {
-        try {
-            return MimeDecoder.decode(name, bytes);
-        } catch (CexException e) {
-            throw new BadInput(String.valueOf(e.getMessage()));
-        }
+        return first;
     }
 
     /**
-     * Parses the counterexample that starts at index {@code first} of a mail's lines. Only the lines that start with
-     * {@code quotePrefix} belong to it, and other lines count as blank. Once the field "message" has been read, the
-     * next {@link #END_OF_BLOCK} ends the counterexample.
+     * Parses one counterexample of a file or mail.
+     *
+     * @throws BadInput if it is malformed
      */
-    private static KernelCex unquote(String name, List<String> mailLines, int first, String quotePrefix) {
+    public static KernelCex parse(CexExcerpt excerpt) {
+        return excerpt.isPlain()
+                ? KernelCex.parse(excerpt.file(), excerpt.trimmedLines(), line -> excerpt.firstLine() - 1 + line)
+                : unquote(excerpt);
+    }
+
+    /**
+     * Only the quoted lines belong to the counterexample, and other lines count as blank. Once the field "message" has
+     * been read, the next {@link #END_OF_BLOCK} ends it.
+     */
+    private static KernelCex unquote(CexExcerpt excerpt) {
+        List<String> mailLines = excerpt.lines();
+        String quotePrefix = excerpt.quote();
         List<String> lines = new ArrayList<>();
         List<Integer> mailLineNumbers = new ArrayList<>();
         boolean hasMessage = false;
-        for (int i = first; i < mailLines.size(); i++) {
+        for (int i = 0; i < mailLines.size(); i++) {
             String line = mailLines.get(i).startsWith(quotePrefix)
                     ? mailLines.get(i).substring(quotePrefix.length()).stripTrailing()
                     : "";
@@ -101,7 +92,7 @@ public final class KernelMail {
             }
             if (lines.isEmpty() || COUNTEREXAMPLE_LINE.matcher(line).matches()) {
                 lines.add(line);
-                mailLineNumbers.add(i + 1);
+                mailLineNumbers.add(excerpt.firstLine() + i);
                 hasMessage |= line.startsWith("message");
             } else if (!line.isEmpty()) {
                 // A mailer has wrapped the previous line. Join the two parts again.
@@ -111,9 +102,9 @@ public final class KernelMail {
         }
         // The parser reports errors with the mail's line numbers, which count from 1. The extra entry is for an error
         // past the last line, such as a missing field.
-        mailLineNumbers.add(mailLines.size() + 1);
+        mailLineNumbers.add(excerpt.firstLine() + mailLines.size());
         return KernelCex.parse(
-                name,
+                excerpt.file(),
                 lines,
                 /* toFileLineNumber= */ line -> mailLineNumbers.get(Math.min(line, mailLineNumbers.size()) - 1));
     }

@@ -1,0 +1,167 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.common.host.Directories;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexLimits;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each test that a user hands over is run, or refused by name. */
+class InputsTest {
+    private static final String STEPS = "mmap mte=yes\nfault\nstg tag=7\n";
+    private static final String FOOTER = "---\ndiverge  step 3\n  page p0 / tags   spec 7   impl 0\nwhy      None.\n---\n";
+    private static final String MAIL = "From a@example.org Mon Sep 17 00:00:00 2001\nSubject: two\n\nSee below.\n\n";
+
+    /** Lines that fail, are not possible, or are no step, wherever they stand in the samples. */
+    private static final List<String> STRAY_LINES =
+            List.of("ldg = 3", "  ldg = 3", "4 ldg mm=A va=v0 granule=0 = 3", "swapoff.finish", "ldg\u00a0= 3");
+
+    @TempDir
+    Path temp;
+
+    private static String cex() throws IOException {
+        return Files.readString(SeededBugs.named("unuse-forgets-restore").file());
+    }
+
+    /** A counterexample whose steps do not show the bug that it names. */
+    private static String stale() throws IOException {
+        return cex().replace("bug      unuse-forgets-restore", "bug      mprotect-drops-mte");
+    }
+
+    private Path write(String name, String text) throws IOException {
+        return Files.writeString(temp.resolve(name), text);
+    }
+
+    private CliRun replay(Path file) {
+        return CliRun.of("replay", file, "--verbose", "--out", temp.resolve("out"));
+    }
+
+    private static void expect(CliRun run, int code, String... texts) {
+        assertThat((run.out() + run.err()).replaceAll("\\s+", " ")).contains(texts);
+        assertThat(run.code()).as("%s", run).isEqualTo(code);
+    }
+
+    @Test
+    void onlyAFooterIsLeftOutOfAStepFile() throws IOException {
+        expect(replay(write("a.steps", STEPS + FOOTER)), ExitCode.PASS, "PASS");
+        expect(replay(write("a.steps", STEPS + "---\nldg = 3\n")), ExitCode.FAIL, "FAIL");
+        expect(replay(write("a.steps", STEPS + FOOTER + "Thanks\n")), ExitCode.BAD_INPUT, "a.steps:9:1");
+    }
+
+    @Test
+    void everyCounterexampleOfAFileOrMailRuns() throws IOException {
+        for (String text : List.of(cex() + stale(), MAIL + cex().replaceAll("(?m)^", "> ") + "\nAnd:\n" + stale())) {
+            Path file = write("two.mbox", text);
+            expect(replay(file), ExitCode.FAIL, "two.mbox#1: REPRODUCED", "two.mbox#2: FAIL");
+            expect(CliRun.of("show", file), ExitCode.BAD_INPUT, "a second counterexample");
+        }
+        expect(replay(write("cut.cex", "cex 2\nid a\n" + cex())), ExitCode.BAD_INPUT, "cut.cex:3:1", "REPRODUCED");
+    }
+
+    @Test
+    void showTakesAReplyThatQuotesTheSameCounterexample() throws IOException {
+        Path thread = write("thread.mbox", MAIL + cex() + "\n" + MAIL + cex().replaceAll("(?m)^", "> "));
+        expect(CliRun.of("show", thread), ExitCode.PASS, "unuse");
+    }
+
+    @Test
+    void everyTestOfADirectoryRunsOrIsNamed() throws IOException {
+        write("0.cex", "nonsense\n");
+        write("A.CEX", stale());
+        write("b.Steps", STEPS);
+        write("c.eml", MAIL + cex());
+        write("d.litmus", "mmap\n");
+        write("patch.mbox", MAIL);
+        CliRun run = replay(temp);
+        expect(run, ExitCode.BAD_INPUT, "0.cex:1:1", "A.CEX: FAIL", "b.Steps: PASS", "c.eml: REPRO", "d.litmus: SKIP");
+        assertThat(run.out() + run.err()).doesNotContain("patch.mbox");
+    }
+
+    @Test
+    void checkNamesAStaleFileAndGoesOnAfterARefusedOne() throws IOException {
+        write("0.cex", "nonsense\n");
+        write("stale.cex", stale());
+        CliRun run = CliRun.of("check", "--steps", 100, "--counterexamples", temp, "--out", temp.resolve("out"));
+        expect(run, ExitCode.BAD_INPUT, "0.cex:1:1", "stale.cex", "all steps agree", "record it again");
+    }
+
+    @Test
+    void aFileOfWindowsGivesTheCleanResult() throws IOException {
+        expect(replay(write("a.steps", "\ufeff" + STEPS.replace("\n", "\r\n"))), ExitCode.PASS, "1 test passed");
+        expect(replay(write("a.cex", "\ufeff" + cex().replace("\n", "\r\n"))), ExitCode.PASS, "REPRODUCED");
+        expect(replay(write("b.cex", cex().replace(' ', '\u00a0'))), ExitCode.PASS, "REPRODUCED");
+    }
+
+    @Test
+    void anotherEncodingOrSpaceIsNamed() throws IOException {
+        for (String name : List.of("a.steps", "a.txt")) {
+            expect(replay(write(name, STEPS.replace(' ', '\u00a0'))), ExitCode.BAD_INPUT, "1:5", "NO-BREAK SPACE");
+            expect(replay(Files.writeString(temp.resolve(name), STEPS, StandardCharsets.UTF_16)), 2, "UTF-16");
+        }
+        expect(replay(Files.writeString(temp.resolve("a.cex"), cex(), StandardCharsets.UTF_16LE)), 2, "UTF-16");
+    }
+
+    @Test
+    void aLongCounterexampleRuns() throws IOException {
+        StringBuilder steps = new StringBuilder();
+        for (int step = 11; step < 1300; step++) {
+            steps.append(step - 1).append(" mlock mm=B va=v0 len=1 = rejected no-such-mm\n");
+        }
+        String text = cex().replace("10  unuse", steps + "1299 unuse").replace("step 10", "step 1299");
+        expect(replay(write("long.cex", text)), ExitCode.PASS, "REPRODUCED");
+    }
+
+    @Test
+    void aLimitIsNamed() throws IOException {
+        int bytes = CexLimits.MAX_FILE_BYTES;
+        expect(replay(write("a.cex", "x".repeat(bytes + 1))), ExitCode.BAD_INPUT, "more than 16777216 bytes");
+        expect(replay(write("a.cex", "\n".repeat(bytes))), ExitCode.BAD_INPUT, "more than 400000 lines");
+        expect(replay(write("a.cex", "cex 2\n".repeat(1001))), ExitCode.BAD_INPUT, "more than 1000 counterexamples");
+        expect(replay(write("a.steps", "load\n".repeat(60_000))), ExitCode.BAD_INPUT, "more than 50000 steps");
+        expect(replay(write("a.steps", "mmap\n" + " va=0\n".repeat(900))), ExitCode.BAD_INPUT, "4000 characters");
+    }
+
+    @Property(tries = 300, seed = "1")
+    void noAddedLineIsIgnored(
+            @ForAll boolean isStepFile,
+            @ForAll @IntRange(max = 1000) int place,
+            @ForAll @IntRange(max = 4) int stray,
+            @ForAll boolean hasCrlf)
+            throws IOException {
+        List<String> lines = new ArrayList<>((isStepFile ? STEPS + FOOTER : cex()).lines().toList());
+        lines.add(place % (lines.size() + 1), STRAY_LINES.get(stray));
+        CliRun run = replayAlone(isStepFile, String.join(hasCrlf ? "\r\n" : "\n", lines));
+        assertThat(run.code()).as("%s%n%s", lines, run).isIn(ExitCode.FAIL, ExitCode.BAD_INPUT);
+    }
+
+    @Property(tries = 30, seed = "1")
+    void noSecondCopyIsIgnored(@ForAll boolean isStepFile, @ForAll @IntRange(max = 4) int gap) throws IOException {
+        String between = List.of("", "\n", "# again\n", "---\n", "\ufeff").get(gap);
+        String text = isStepFile ? STEPS + FOOTER + between + STEPS + "ldg = 3\n" : cex() + between + stale();
+        assertThat(replayAlone(isStepFile, text).code()).as(text).isIn(ExitCode.FAIL, ExitCode.BAD_INPUT);
+    }
+
+    /** jqwik has no {@code @TempDir}. */
+    private static CliRun replayAlone(boolean isStepFile, String text) throws IOException {
+        Path directory = Files.createTempDirectory("pagetwin-inputs");
+        try {
+            Path file = Files.writeString(directory.resolve(isStepFile ? "a.steps" : "a.cex"), text);
+            return CliRun.of("replay", file, "--out", directory);
+        } finally {
+            Directories.delete(directory);
+        }
+    }
+}

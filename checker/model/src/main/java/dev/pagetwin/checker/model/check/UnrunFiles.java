@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.report.Locations;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The tests that a command has refused or skipped. Each gets a result of its own, and the other tests still run. */
+public final class UnrunFiles {
+    public static final String NEEDS_RUN = "a litmus test needs pagetwin linux run";
+
+    private final List<TestResult> results = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
+
+    /** Runs the action, and refuses the test of this name in the file if the action finds bad input. */
+    public void attempt(String name, Path file, Runnable action) {
+        try {
+            action.run();
+        } catch (BadInput e) {
+            errors.addAll(e.lines());
+            results.add(ModelVerdicts.judge(new UnusableFile(name, e.lines().getFirst()))
+                    .withLocation(Locations.ofStaleFile(file.toString())));
+        }
+    }
+
+    /** Records a test that is for another command. */
+    public void skip(String name, String reason) {
+        results.add(ModelVerdicts.judge(new Inapplicable(name, reason)));
+    }
+
+    public List<TestResult> results() {
+        return results;
+    }
+
+    public boolean hasErrors() {
+        return !errors.isEmpty();
+    }
+
+    /**
+     * Ends a command that has nothing to run.
+     *
+     * @throws BadInput if a test was refused, and there is no other
+     */
+    public void rejectIfNothingRuns(int otherTests) {
+        if (otherTests == 0 && hasErrors()) {
+            throw new BadInput(errors);
+        }
+    }
+
+    /** Reports the errors, which make the exit code 2. */
+    public void reportErrors(RunContext context) {
+        errors.forEach(context.errors());
+    }
+
+    /** Reports the errors, and adds the results to those of the tests that have run. */
+    public RunResult addTo(RunResult run, RunContext context) {
+        reportErrors(context);
+        if (results.isEmpty()) {
+            return run;
+        }
+        List<TestResult> tests = new ArrayList<>(run.tests());
+        tests.addAll(results);
+        // An empty conclusion makes the last line count the tests.
+        String conclusion =
+                hasErrors() || run.conclusion().isEmpty() ? "" : run.conclusion() + "; " + results.size() + " skipped";
+        return new RunResult(tests, run.summary(), conclusion, run.json(), run.html(), run.hasCompleteReport());
+    }
+}
