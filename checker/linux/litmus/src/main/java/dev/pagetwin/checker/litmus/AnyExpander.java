@@ -102,7 +102,13 @@ final class AnyExpander {
         }
         List<Call> calls = anyCalls.candidatesDefinedIn(partial.memory());
         double estimatedNewCases = Math.pow(calls.size(), maxCalls);
-        if (cases.size() + estimatedNewCases > maxCases) {
+        // Later any lines multiply the cases. They may have fewer calls to choose from, so allow a wide margin.
+        int laterCalls = anyLines.values().stream()
+                .filter(later -> later.word.line() > word.line())
+                .mapToInt(AnyLine::maxCalls)
+                .sum();
+        boolean isFarTooMany = Math.pow(calls.size(), maxCalls + laterCalls) > 10.0 * maxCases;
+        if (isFarTooMany || cases.size() + estimatedNewCases > maxCases) {
             throw word.unexpected("at most " + Phrases.count(MAX_CASES, "case") + " in all; "
                     + Phrases.count(calls.size(), "call") + " are defined here");
         }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.cli;
 
+import org.junit.jupiter.api.Timeout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
@@ -32,6 +33,13 @@ class LitmusInputsTest {
         assertThat(run.err()).contains("a.litmus:1:1: found UTF-16", "b.litmus:2:6: found U+00A0 NO-BREAK SPACE");
         assertThat(run.words()).contains("C.LITMUS: PASS", "d.steps: SKIP", "INCONCLUSIVE");
         assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @Test
+    @Timeout(30)
+    void severalAnyLinesAreRefusedBeforeTheyAreExpanded() throws IOException {
+        CliRun run = LinuxCli.of("run", Files.writeString(temp.resolve("a.litmus"), "mmap\nany 2\nany 2\n"));
+        assertThat(run.err()).contains("at most 1,000,000 cases");
     }
 
     @Test

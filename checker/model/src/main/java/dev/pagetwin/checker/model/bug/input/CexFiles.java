@@ -170,14 +170,22 @@ public final class CexFiles {
     /**
      * Expands arguments to files; directories are searched recursively.
      *
-     * @throws BadInput if a directory cannot be read, or holds no counterexample
+     * @throws BadInput if the only argument is a directory without a test
      */
     public static List<Path> expandToFiles(List<Path> arguments) {
         List<Path> files = new ArrayList<>();
         for (Path given : arguments) {
             Path argument = resolveArgument(given);
             if (Files.isDirectory(argument)) {
-                files.addAll(listTestsBelow(argument, REPLAYED));
+                try {
+                    files.addAll(listTestsBelow(argument, REPLAYED));
+                } catch (BadInput e) {
+                    if (arguments.size() == 1) {
+                        throw e;
+                    }
+                    // The command refuses the directory by name, and runs the other arguments.
+                    files.add(argument);
+                }
             } else {
                 files.add(argument);
             }
