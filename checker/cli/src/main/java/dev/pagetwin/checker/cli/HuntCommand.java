@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.common.result.Output;
-
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -9,6 +7,7 @@ import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -190,7 +189,8 @@ final class HuntCommand extends Command {
         if (directory == null) {
             return null;
         }
-        Path file = Output.freeName(directory.resolve(bug.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
+        Path file =
+                Output.freeName(directory.resolve(bug.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
         boolean wasWritten = tryWriteCounterexample(file, cex, reports.json());
         return wasWritten ? file : null;
     }

@@ -1,16 +1,13 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.FileArguments;
-import dev.pagetwin.checker.common.result.Inputs;
-import java.util.Objects;
-import dev.pagetwin.checker.cli.options.Reports;
-
-import picocli.CommandLine.ParseResult;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.Terminal;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Wrap;
@@ -23,9 +20,11 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.model.cex.CexOutput;
-
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.explore.Exploration;

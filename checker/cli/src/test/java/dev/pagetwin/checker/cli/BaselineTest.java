@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import java.nio.charset.StandardCharsets;
-
-import java.io.RandomAccessFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -10,6 +7,8 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,7 +31,9 @@ class BaselineTest {
         Path known = temp.resolve("known.txt");
         Path ktap = temp.resolve("out.ktap");
         Object[] replay = {"replay", BUG, "--design", BROKEN, "--baseline", known, "--ktap", ktap, "--html", temp};
-        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--record-baseline", known).code()).isZero();
+        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--record-baseline", known)
+                        .code())
+                .isZero();
         assertThat(Files.readAllLines(known)).hasSize(2).last().asString().startsWith(BUG + ": at step 10");
         assertThat(CliRun.of(replay).code()).isZero();
         assertThat(ktap).content().startsWith("KTAP version 1\n1..1\n").contains("\nok 1 ", "# SKIP known failure");
@@ -57,9 +58,13 @@ class BaselineTest {
         CliRun.of("replay", BUG, "--design", BROKEN, "--record-baseline", known);
         String text = Files.readAllLines(known).getLast() + "\r\n";
         Files.writeString(known, "\ufeff" + text);
-        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--baseline", known).code()).isZero();
+        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--baseline", known)
+                        .code())
+                .isZero();
         Files.writeString(known, text, StandardCharsets.UTF_16);
-        assertThat(CliRun.of("replay", BUG, "--baseline", known).err()).hasLineCount(1).contains("UTF-16");
+        assertThat(CliRun.of("replay", BUG, "--baseline", known).err())
+                .hasLineCount(1)
+                .contains("UTF-16");
     }
 
     @Test
@@ -108,14 +113,22 @@ class BaselineTest {
     @Test
     void aSearchCutShortByAKnownFailureDoesNotPass() {
 
-        assertThat(CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--record-baseline", temp.resolve("b"))
+        assertThat(CliRun.of(
+                                "explore",
+                                "--bug",
+                                "fork-keeps-write",
+                                "--out",
+                                temp,
+                                "--record-baseline",
+                                temp.resolve("b"))
                         .code())
                 .isEqualTo(ExitCode.INCONCLUSIVE);
     }
 
     @Test
     void bisectNeverRecordsABaseline() {
-        CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--bisect", "--record-baseline", temp.resolve("typo"));
+        CliRun result =
+                CliRun.of("replay", BUG, "--design", BROKEN, "--bisect", "--record-baseline", temp.resolve("typo"));
         assertThat(result.code()).isEqualTo(2);
         assertThat(temp.resolve("typo")).doesNotExist();
     }

@@ -95,7 +95,9 @@ class ExportsTest {
         for (String name : List.of("junit.xml", "pages/" + BUG + ".html", "pages/" + BUG + ".cex")) {
             // The page's replay command names its own directory, which changes its digest.
             String digest = "<!-- pagetwin \\w+ -->";
-            assertThat(Files.readString(temp.resolve(name)).replace(temp.toString(), hunted.toString()).replaceAll(digest, ""))
+            assertThat(Files.readString(temp.resolve(name))
+                            .replace(temp.toString(), hunted.toString())
+                            .replaceAll(digest, ""))
                     .as(name)
                     .isEqualTo(Files.readString(hunted.resolve(name)).replaceAll(digest, ""));
         }

@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.common.host.Directories;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexLimits;
@@ -22,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Each test that a user hands over is run, or refused by name. */
 class InputsTest {
     private static final String STEPS = "mmap mte=yes\nfault\nstg tag=7\n";
-    private static final String FOOTER = "---\ndiverge  step 3\n  page p0 / tags   spec 7   impl 0\nwhy      None.\n---\n";
+    private static final String FOOTER =
+            "---\ndiverge  step 3\n  page p0 / tags   spec 7   impl 0\nwhy      None.\n---\n";
     private static final String MAIL = "From a@example.org Mon Sep 17 00:00:00 2001\nSubject: two\n\nSee below.\n\n";
 
     /** Lines that fail, are not possible, or are no step, wherever they stand in the samples. */
@@ -141,7 +141,8 @@ class InputsTest {
             @ForAll @IntRange(max = 4) int stray,
             @ForAll boolean hasCrlf)
             throws IOException {
-        List<String> lines = new ArrayList<>((isStepFile ? STEPS + FOOTER : cex()).lines().toList());
+        List<String> lines =
+                new ArrayList<>((isStepFile ? STEPS + FOOTER : cex()).lines().toList());
         lines.add(place % (lines.size() + 1), STRAY_LINES.get(stray));
         CliRun run = replayAlone(isStepFile, String.join(hasCrlf ? "\r\n" : "\n", lines));
         assertThat(run.code()).as("%s%n%s", lines, run).isIn(ExitCode.FAIL, ExitCode.BAD_INPUT);

@@ -109,7 +109,16 @@ class MaintainerCommandsTest {
     void theOtherOutputsAreWritten() throws IOException {
         Path junit = directory.resolve("j.xml");
         CliRun result = CliRun.of(
-                "hunt", BUG, "--seed", "1", "--steps", "50000", "--ktap", blocked().resolve("k"), "--junit-xml", junit);
+                "hunt",
+                BUG,
+                "--seed",
+                "1",
+                "--steps",
+                "50000",
+                "--ktap",
+                blocked().resolve("k"),
+                "--junit-xml",
+                junit);
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(junit).content().contains("testsuite");
         assertThat(result.out()).contains("PASS: 1 of 1 bug found");

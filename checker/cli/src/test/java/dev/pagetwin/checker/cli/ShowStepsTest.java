@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.Stream;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -14,8 +9,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShowStepsTest {
     private static final Path EXAMPLE = Counterexamples.directory().resolveSibling("checker/example/swapoff.steps");
@@ -96,7 +96,8 @@ class ShowStepsTest {
             """)
     void givesTheVerdictOfReplay(String verdict, String design, String steps) throws IOException {
         Path file = Files.writeString(directory.resolve("a.steps"), steps.replace("; ", "\n"));
-        assertThat(CliRun.of("replay", file, "--design", design, "--out", directory).out())
+        assertThat(CliRun.of("replay", file, "--design", design, "--out", directory)
+                        .out())
                 .contains("  " + verdict + ": ");
         for (CliRun shown : List.of(
                 CliRun.of("show", file, "--design", design), CliRun.of("show", file, "--design", design, "--quiet"))) {
@@ -118,13 +119,18 @@ class ShowStepsTest {
 
     @Test
     void aShrunkFileStillStoresTheValueThatItExpects() throws IOException {
-        String steps = "mmap len=2 mte=yes; fault va=1; fault; stg tag=6; madvise advice=dontneed; finish; fault; ldg = 6";
-        assertThat(shrink("replay", steps)).content().contains("tag=6", "dontneed").doesNotContain("va=v1");
+        String steps =
+                "mmap len=2 mte=yes; fault va=1; fault; stg tag=6; madvise advice=dontneed; finish; fault; ldg = 6";
+        assertThat(shrink("replay", steps))
+                .content()
+                .contains("tag=6", "dontneed")
+                .doesNotContain("va=v1");
     }
 
     @Test
     void shrinkTakesStepsThatDivergeAndHasNothingToDoForThoseThatPass() {
-        assertThat(CliRun.of("shrink", EXAMPLE, "--design", "adi", "--out", directory).code())
+        assertThat(CliRun.of("shrink", EXAMPLE, "--design", "adi", "--out", directory)
+                        .code())
                 .isZero();
         assertThat(directory).isDirectoryContaining("glob:**.cex");
         assertThat(CliRun.of("shrink", EXAMPLE, "--out", directory).words()).contains("FAIL", "nothing to shrink");

@@ -1,19 +1,19 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.common.result.ExitCode;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import dev.pagetwin.checker.model.bug.SeededBugs;
-import java.nio.file.StandardOpenOption;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** No command destroys a file of the user's, or leaves the report of an earlier run. */
 class UsersFilesTest {
@@ -30,7 +30,8 @@ class UsersFilesTest {
 
     @Test
     void shrinkLeavesAMailAlone() throws IOException {
-        String text = "Subject: a bug\n\nHello,\n\n" + Files.readString(SeededBugs.named(BUG).file());
+        String text = "Subject: a bug\n\nHello,\n\n"
+                + Files.readString(SeededBugs.named(BUG).file());
         Path mail = Files.writeString(temp.resolve("mail.mbox"), text);
         assertThat(CliRun.of("shrink", mail).out()).contains("mail-shrunk.cex");
         assertThat(CliRun.of("shrink", mail, "--out", temp.resolve(".")).code()).isZero();
@@ -51,7 +52,9 @@ class UsersFilesTest {
         }
         CliRun again = explore("--html", html);
         assertThat(again.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(again.out()).contains("written to " + temp.resolve(BUG + "-2.cex")).doesNotContain(CEX);
+        assertThat(again.out())
+                .contains("written to " + temp.resolve(BUG + "-2.cex"))
+                .doesNotContain(CEX);
         assertThat(temp.resolve(CEX)).content().endsWith("# mine\n");
         assertThat(page).content().endsWith("# mine\n");
         assertThat(html.resolve("index.html")).content().contains("href=\"" + BUG + "-2.html\"");
@@ -124,7 +127,10 @@ class UsersFilesTest {
         assertThat(temp.resolve("r.xml")).content().contains("errors=\"1\"", "nonsense");
         assertThat(temp.resolve("r.ktap")).content().contains("not ok 1", "nonsense");
         assertThat(temp.resolve("r.sarif")).content().contains("\"executionSuccessful\": false");
-        assertThat(temp.resolve("html/index.html")).content().contains("nonsense").doesNotContain(BUG);
+        assertThat(temp.resolve("html/index.html"))
+                .content()
+                .contains("nonsense")
+                .doesNotContain(BUG);
     }
 
     @Test
@@ -138,7 +144,9 @@ class UsersFilesTest {
     void aTableSparesOtherFilesAmongItsSavedRows() throws IOException {
         Path notes = Files.createDirectory(temp.resolve("t.unfinished")).resolve("notes");
         Files.writeString(notes, "mine");
-        assertThat(run("explore --preset tiny-swap --depth 1 --out @ --table @/t").err()).isEmpty();
+        assertThat(run("explore --preset tiny-swap --depth 1 --out @ --table @/t")
+                        .err())
+                .isEmpty();
         assertThat(notes).exists();
     }
 

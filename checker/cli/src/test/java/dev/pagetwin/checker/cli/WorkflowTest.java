@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import java.util.List;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,8 @@ class WorkflowTest {
 
     @Test
     void everyContainerGetsGitBeforeTheCheckout() throws IOException {
-        String[] jobs = Files.readString(ROOT.resolve(".github/workflows/ci.yml")).split("\n  (?=[a-z]+:\\R)");
+        String[] jobs =
+                Files.readString(ROOT.resolve(".github/workflows/ci.yml")).split("\n  (?=[a-z]+:\\R)");
         assertThat(jobs)
                 .filteredOn(job -> job.contains("container:"))
                 .isNotEmpty()
@@ -35,8 +35,11 @@ class WorkflowTest {
 
     @Test
     void noActionRunsOnNode20() throws IOException {
-        for (String file : List.of(".github/workflows/ci.yml", ".github/actions/java/action.yml", "checker/docs/ci.md")) {
-            assertThat(Pattern.compile("uses: (\\S+)@v(\\d+)").matcher(Files.readString(ROOT.resolve(file))).results())
+        for (String file :
+                List.of(".github/workflows/ci.yml", ".github/actions/java/action.yml", "checker/docs/ci.md")) {
+            assertThat(Pattern.compile("uses: (\\S+)@v(\\d+)")
+                            .matcher(Files.readString(ROOT.resolve(file)))
+                            .results())
                     .isNotEmpty()
                     .allSatisfy(use -> assertThat(Integer.parseInt(use.group(2)))
                             .as(use.group())

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
-
 import dev.pagetwin.checker.design.guard.GuardWriter;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.guard.CodeOrigin;

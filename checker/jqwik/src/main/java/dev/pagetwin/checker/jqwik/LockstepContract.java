@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FailureWriter;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import java.lang.reflect.Modifier;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.cli.options;
 
-import dev.pagetwin.checker.model.design.DesignParameters;
-
-import picocli.CommandLine.TypeConversionException;
-import picocli.CommandLine.ITypeConverter;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.design.DesignClassPath;
@@ -12,6 +8,7 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.check.ClusterAndDesignName;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -24,7 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * The options {@code --design} and {@code --classpath}, and the loading of the design that they name. A design is the

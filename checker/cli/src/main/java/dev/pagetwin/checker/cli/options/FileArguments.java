@@ -1,27 +1,41 @@
 package dev.pagetwin.checker.cli.options;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.common.host.AtomicFile;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.Inputs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import java.io.File;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
 import java.util.stream.Stream;
-
-import java.nio.file.InvalidPathException;
-import java.io.File;
 import picocli.CommandLine.ParseResult;
 
 /** The files that a command line of either program names as inputs and as outputs. */
 public final class FileArguments {
     private static final List<String> INPUTS = List.of(
-            "--baseline", "--counterexamples", "--design", "--classpath", "--run", "--source", "--patch", "--config",
+            "--baseline",
+            "--counterexamples",
+            "--design",
+            "--classpath",
+            "--run",
+            "--source",
+            "--patch",
+            "--config",
             "--kernel");
     private static final List<String> OUTPUTS = List.of(
-            "--junit-xml", "--ktap", "--sarif", "--html", "--record-baseline", "--itf", "--table", "--c", "--lcov",
+            "--junit-xml",
+            "--ktap",
+            "--sarif",
+            "--html",
+            "--record-baseline",
+            "--itf",
+            "--table",
+            "--c",
+            "--lcov",
             "--record");
 
     private final ParseResult command;
@@ -44,7 +58,8 @@ public final class FileArguments {
         Stream<Path> arguments = command.matchedPositionals().stream()
                 .distinct()
                 // The DIR of spec is its output.
-                .filter(spec -> spec.auxiliaryTypes()[0] == Path.class && !spec.paramLabel().equals("DIR"))
+                .filter(spec -> spec.auxiliaryTypes()[0] == Path.class
+                        && !spec.paramLabel().equals("DIR"))
                 .flatMap(spec -> spec.originalStringValues().stream())
                 .flatMap(word -> paths(word).stream())
                 .map(CexFiles::resolveArgument);

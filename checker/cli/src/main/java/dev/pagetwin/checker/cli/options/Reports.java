@@ -1,27 +1,17 @@
 package dev.pagetwin.checker.cli.options;
 
-import java.util.ArrayList;
-import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
-import picocli.CommandLine;
-import java.io.IOException;
-import java.io.InputStream;
-import dev.pagetwin.checker.common.result.InputText;
-import dev.pagetwin.checker.common.result.Inputs;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Objects;
-import dev.pagetwin.checker.common.report.RunPage;
-
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.JunitXml;
 import dev.pagetwin.checker.common.report.Ktap;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.InputText;
+import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -30,12 +20,21 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.check.EarlyFailures;
 import dev.pagetwin.checker.model.check.FailureResults;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /**

@@ -25,7 +25,10 @@ public final class ShrinkOptions {
     @Parameters(paramLabel = "FILE", description = "The counterexample, or a step file that fails.")
     private Path file = Path.of("");
 
-    @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: that of FILE, as NAME-shrunk.cex.")
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "Output directory. Default: that of FILE, as NAME-shrunk.cex.")
     private @Nullable Path out;
 
     @Option(

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.report;
 
-import java.util.regex.Pattern;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
@@ -8,6 +7,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.util.regex.Pattern;
 
 /**
  * Writes records as JSON, with the keys in component order. By convention, a report puts its measured times in a last
@@ -44,7 +44,8 @@ public final class Json {
     public static String text(Object value) {
         return UNESCAPED_CONTROL
                 .matcher(GSON.toJson(value))
-                .replaceAll(match -> String.format("\\\\u%04x", (int) match.group().charAt(0)));
+                .replaceAll(
+                        match -> String.format("\\\\u%04x", (int) match.group().charAt(0)));
     }
 
     /** A record, map or list as JSON, with members in their order. */

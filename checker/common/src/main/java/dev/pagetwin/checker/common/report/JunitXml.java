@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Text;
 import java.io.StringWriter;
 import java.util.List;
 import javax.xml.stream.XMLOutputFactory;

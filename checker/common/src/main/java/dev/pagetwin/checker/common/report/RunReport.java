@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.common.report;
 
-import java.util.function.BiConsumer;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -18,9 +12,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Formats the result of a run as text, JSON or HTML. A failure is either "known" or "new". A known failure is expected,
@@ -164,8 +163,7 @@ public record RunReport(String command, RunResult result) {
         String html =
                 customRenderer == null ? defaultIndexHtml(actualNames) : customRenderer.apply(result.verdictLine());
         return LINK.matcher(html)
-                .replaceAll(link ->
-                        Matcher.quoteReplacement(actualNames.getOrDefault(link.group(), link.group())));
+                .replaceAll(link -> Matcher.quoteReplacement(actualNames.getOrDefault(link.group(), link.group())));
     }
 
     private String defaultIndexHtml(Map<String, String> actualNames) {

@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.text.Text;
-import java.nio.file.Files;
-import java.io.File;
 import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.refinement.DesignPromise;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -65,7 +65,13 @@ public final class Sarif {
 
     private record AutomationDetails(String id) {}
 
-    private record Rule(String id, String name, Message shortDescription, Message fullDescription, Message help, Configuration defaultConfiguration) {}
+    private record Rule(
+            String id,
+            String name,
+            Message shortDescription,
+            Message fullDescription,
+            Message help,
+            Configuration defaultConfiguration) {}
 
     private record Configuration(String level) {}
 
@@ -106,7 +112,8 @@ public final class Sarif {
      * upload replaces the earlier log of the same command.
      */
     public static Record of(String command, List<TestResult> tests) {
-        List<TestResult> findings = tests.stream().filter(Sarif::isFinding).limit(MAX_RESULTS).toList();
+        List<TestResult> findings =
+                tests.stream().filter(Sarif::isFinding).limit(MAX_RESULTS).toList();
         Map<String, String> descriptionById = standardRules();
         // Add any other rule that a finding violates. Such a rule has no description, so its id serves as one.
         findings.forEach(finding -> descriptionById.putIfAbsent(ruleId(finding), ruleId(finding)));
@@ -127,10 +134,13 @@ public final class Sarif {
 
     /** Says why a run has no result, or else its empty log would read as a pass. */
     private static @Nullable List<Invocation> failedInvocation(List<TestResult> tests) {
-        if (tests.size() != 1 || !tests.getFirst().isInconclusive() || !tests.getFirst().name().equals("run")) {
+        if (tests.size() != 1
+                || !tests.getFirst().isInconclusive()
+                || !tests.getFirst().name().equals("run")) {
             return null;
         }
-        Notification error = new Notification("error", new Message(tests.getFirst().message()));
+        Notification error =
+                new Notification("error", new Message(tests.getFirst().message()));
         return List.of(new Invocation(/* executionSuccessful= */ false, List.of(error)));
     }
 

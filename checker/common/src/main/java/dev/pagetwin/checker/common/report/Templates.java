@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.text.Text;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.samskivert.mustache.Escapers;
 import com.samskivert.mustache.Mustache;
 import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.text.Text;
 import java.io.Reader;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;

@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.common.result;
 
-import java.io.InputStream;
-import java.util.Iterator;
-import java.nio.file.NoSuchFileException;
-import java.nio.charset.StandardCharsets;
-
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.common.result;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.nio.file.Files;
 import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.util.Set;
-import java.util.stream.Stream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What a running command reads. Until this is closed, {@link Output} does not change those files. */
 public final class Inputs implements AutoCloseable {
@@ -63,7 +63,9 @@ public final class Inputs implements AutoCloseable {
         try {
             return Files.isSameFile(first, second);
         } catch (IOException _) {
-            return first.toAbsolutePath().normalize().equals(second.toAbsolutePath().normalize());
+            return first.toAbsolutePath()
+                    .normalize()
+                    .equals(second.toAbsolutePath().normalize());
         }
     }
 

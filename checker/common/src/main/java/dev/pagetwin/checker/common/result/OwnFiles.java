@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.common.result;
 
-import java.util.Arrays;
 import dev.pagetwin.checker.common.host.Digest;
-import java.nio.file.Files;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Recognises pagetwin's unchanged output by a digest of its content. A page has the digest in a last comment, which

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Text;
 import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;

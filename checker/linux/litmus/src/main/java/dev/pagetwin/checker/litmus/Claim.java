@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.litmus;
 
-import java.util.function.Function;
-import java.util.function.BiPredicate;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.litmus;
 
-import java.util.function.BiPredicate;
-import java.util.Map;
-import java.util.HashMap;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;

@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.litmus;
 
-import java.util.stream.Collectors;
-import java.util.function.BiPredicate;
-import java.util.HashSet;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -97,7 +97,9 @@ record ClaimParser(
         for (Claim.Term term : terms) {
             for (Fact fact : term.facts()) {
                 possible.computeIfAbsent(
-                        fact, _ -> new ArrayList<>(candidates.stream().filter(fact::canBe).toList()));
+                        fact,
+                        _ -> new ArrayList<>(
+                                candidates.stream().filter(fact::canBe).toList()));
             }
         }
         boolean hasChanged = true;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.model.cex.CexTextRules;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexTextRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 

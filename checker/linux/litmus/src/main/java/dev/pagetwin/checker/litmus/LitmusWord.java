@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.model.cex.CexTextRules;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexTextRules;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;

@@ -16,7 +16,13 @@ import java.util.regex.Pattern;
  * @param isPlain whether the file begins with a counterexample. Other text in it is then a mistake, and not a letter
  */
 public record CexExcerpt(
-        String file, String label, List<String> lines, int firstLine, String quote, boolean isPlain, boolean hasSystemCalls) {
+        String file,
+        String label,
+        List<String> lines,
+        int firstLine,
+        String quote,
+        boolean isPlain,
+        boolean hasSystemCalls) {
     /** A counterexample's first line. The groups are the quote, the word "syscalls", and the comment. */
     private static final Pattern HEADER = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex\\s+(syscalls )?[0-9]+(\\s.*)?");
 
@@ -53,7 +59,8 @@ public record CexExcerpt(
                     && lines.subList(0, headers.getFirst().index()).stream().allMatch(CexExcerpt::isBlankOrComment);
             for (Header header : headers) {
                 int end = headers.stream()
-                        .filter(next -> next.index() > header.index() && next.quote().equals(header.quote()))
+                        .filter(next ->
+                                next.index() > header.index() && next.quote().equals(header.quote()))
                         .mapToInt(Header::index)
                         .findFirst()
                         .orElse(lines.size());

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
-import java.nio.file.Path;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 
 /** Names and writes counterexample files. */
 public final class CexOutput {
@@ -31,8 +31,8 @@ public final class CexOutput {
         String text = Counterexamples.print(cex);
         int bytes = text.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > Counterexamples.MAX_BYTES) {
-            throw new BadInput(
-                    file + ": cannot be written, it would have " + bytes + " bytes; at most " + Counterexamples.MAX_BYTES);
+            throw new BadInput(file + ": cannot be written, it would have " + bytes + " bytes; at most "
+                    + Counterexamples.MAX_BYTES);
         }
         Output.writeOwn(file, text);
     }

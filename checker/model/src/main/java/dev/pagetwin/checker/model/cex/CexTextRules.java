@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.regex.Matcher;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.model.design.DesignParameters;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.List;
 import dev.pagetwin.checker.common.result.InputText;
-import dev.pagetwin.checker.common.host.AtomicFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -12,6 +10,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
+import java.util.List;
 
 /**
  * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their
@@ -95,7 +94,8 @@ public final class Counterexamples {
             }
         }
         int index = error.line() - excerpt.firstLine();
-        String line = index >= 0 && index < excerpt.lines().size() ? excerpt.lines().get(index) : "";
+        String line =
+                index >= 0 && index < excerpt.lines().size() ? excerpt.lines().get(index) : "";
         int invalid = line.indexOf(CexTextRules.INVALID_BYTE);
         throw invalid < 0 ? error : CexTextRules.invalidByte(excerpt.file(), error.line(), invalid + 1);
     }

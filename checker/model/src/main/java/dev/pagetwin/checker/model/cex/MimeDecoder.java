@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.Arrays;
 import dev.pagetwin.checker.common.result.InputText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.apache.james.mime4j.MimeException;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
@@ -223,7 +223,9 @@ public final class CexFileReplayer {
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
-        int testsRun = (int) tests.stream().filter(test -> !test.isSkipped() && !test.isInconclusive()).count();
+        int testsRun = (int) tests.stream()
+                .filter(test -> !test.isSkipped() && !test.isInconclusive())
+                .count();
         return new ReplaySummary(
                 testsRun,
                 /* filesAsExpected= */ testsRun - problems.size(),

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.guard.Watchdog;
-
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -15,7 +12,9 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.CexFileShrinker;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;

@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.common.host.Directories;
-
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;

@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.model.check;
 
-import java.util.stream.Stream;
-import dev.pagetwin.checker.model.cex.CexOutput;
-
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
@@ -27,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -122,7 +121,8 @@ public final class FailureResults {
 
         List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(howFound);
-        List<String> placesAndNotes = Stream.concat(lines.stream(), notes.stream()).toList();
+        List<String> placesAndNotes =
+                Stream.concat(lines.stream(), notes.stream()).toList();
         List<String> notesAndAdvice = new ArrayList<>(notes);
         notesAndAdvice.addAll(FailureAdvice.nextStepLines(cex, design, file));
 

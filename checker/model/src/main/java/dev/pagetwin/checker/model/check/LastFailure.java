@@ -60,7 +60,8 @@ public final class LastFailure {
         return new RunResult(
                 List.of(test.withSignature(FailureResults.signature(divergence))),
                 /* summary= */ List.of(),
-                design.name() + " still fails the steps of the last failure; see " + FailureResults.fileName(test, shrunk),
+                design.name() + " still fails the steps of the last failure; see "
+                        + FailureResults.fileName(test, shrunk),
                 document,
                 verdict -> new RunPage(
                                 "check",

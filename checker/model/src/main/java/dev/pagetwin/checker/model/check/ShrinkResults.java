@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
-
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.report.CexJson;

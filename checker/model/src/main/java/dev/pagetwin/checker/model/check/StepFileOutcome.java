@@ -1,24 +1,23 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
-import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.script.steps.LineResults;
+import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.checker.model.script.steps.LineResults;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.twin.NotApplicable;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.verdict.RunEvidence;
-import dev.pagetwin.checker.model.script.steps.TakenSteps;
-import dev.pagetwin.checker.common.result.TestResult;
-
 import java.util.ArrayList;
 import java.util.List;
 

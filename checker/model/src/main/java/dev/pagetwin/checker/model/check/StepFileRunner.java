@@ -1,19 +1,17 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
-import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.model.cex.shrink.WrongResultShrinker;
-
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.shrink.WrongResultShrinker;
 import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.script.steps.LineResults;
@@ -24,13 +22,8 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
-import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
-import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
-import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,8 +122,9 @@ public final class StepFileRunner {
         TestResult test = agreed.result()
                 .withDetail((text + "# " + length).indent(4))
                 .withLocation(new TestResult.Location(name, wrong.line(), "Claim", List.of()));
-        Path file = context.out().resolve("wrong-result-" + Digest.of(text).substring(0, 8) + StepFile.EXTENSION);
-        return context.tryWrite(() -> Output.write(file, text)) ? test.withCounterexample(file) : test;
+        Path file = Output.freeName(
+                context.out().resolve("wrong-result-" + Digest.of(text).substring(0, 8) + StepFile.EXTENSION), text);
+        return context.tryWrite(() -> Output.writeOwn(file, text)) ? test.withCounterexample(file) : test;
     }
 
     /** Shrinks a failed run, and writes its counterexample. */

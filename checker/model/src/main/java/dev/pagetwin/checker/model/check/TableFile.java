@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import java.nio.file.DirectoryStream;
-
-import java.nio.file.DirectoryNotEmptyException;
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.common.host.Digest;
@@ -20,6 +17,8 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Machine;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,21 +1,20 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.design.Designs;
-import java.util.regex.Matcher;
-import java.util.Objects;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-
 import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Finds the line of a design or a counterexample that a SARIF report annotates.

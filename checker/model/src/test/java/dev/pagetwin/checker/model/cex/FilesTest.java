@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Output;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

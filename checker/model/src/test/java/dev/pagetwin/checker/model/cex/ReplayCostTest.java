@@ -46,7 +46,8 @@ class ReplayCostTest {
     @Test
     void acceptsExactlyTheMaximumNumberOfSteps() throws CexException {
         assertThat(ReplayCost.costOfStep(TINY)).isEqualTo(20_282);
-        assertThat(ReplayCost.errorIfTooLongToRun(cex(TINY, CexLimits.MAX_STEPS))).isNull();
+        assertThat(ReplayCost.errorIfTooLongToRun(cex(TINY, CexLimits.MAX_STEPS)))
+                .isNull();
     }
 
     @Test
@@ -55,8 +56,7 @@ class ReplayCostTest {
         assertThat(ReplayCost.stateElements(wide)).isEqualTo(25_004);
         assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 158))).isNull();
         assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 159)))
-                .isEqualTo(
-                        "found 159 steps, expected at most 158 in a trace of a machine of this size");
+                .isEqualTo("found 159 steps, expected at most 158 in a trace of a machine of this size");
     }
 
     @Test

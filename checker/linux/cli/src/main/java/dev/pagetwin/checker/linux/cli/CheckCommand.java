@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.cli.options.PresetOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;

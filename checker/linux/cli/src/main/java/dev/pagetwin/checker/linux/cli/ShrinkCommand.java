@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.model.check.StepFileRunner;
-
 import dev.pagetwin.checker.cli.options.ShrinkOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.Target;
+import dev.pagetwin.checker.model.check.StepFileRunner;
 import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;

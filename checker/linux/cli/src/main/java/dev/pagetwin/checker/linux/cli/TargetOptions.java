@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -12,6 +11,7 @@ import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -208,7 +208,9 @@ class KernelFaultsTest {
 
         CliRun shrunk = LinuxCli.of(
                 "shrink", file, "--kernel=6.12", "--no-sandbox", "--cache", cache, "--append=warn", "--out", out);
-        assertThat(shrunk.out()).contains("written to " + file.toString().replace(".cex", "-shrunk.cex")).doesNotContain("mmap");
+        assertThat(shrunk.out())
+                .contains("written to " + file.toString().replace(".cex", "-shrunk.cex"))
+                .doesNotContain("mmap");
     }
 
     @Test

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.linux.cli;
 
-import org.junit.jupiter.api.Timeout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
+import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.model.check.UnrunFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each test that {@code pagetwin linux} is given is run, or refused by name. */
@@ -52,6 +52,8 @@ class LitmusInputsTest {
         UnrunFiles unrun = new UnrunFiles();
         Path file = Files.writeString(temp.resolve("all.cex"), text);
         assertThat(KernelInputs.readAll(List.of(file), unrun)).hasSameSizeAs(committed);
-        assertThat(unrun.results()).singleElement().matches(result -> result.name().equals(file + "#1"));
+        assertThat(unrun.results())
+                .singleElement()
+                .matches(result -> result.name().equals(file + "#1"));
     }
 }

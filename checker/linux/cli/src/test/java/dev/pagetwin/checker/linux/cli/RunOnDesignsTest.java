@@ -82,7 +82,7 @@ class RunOnDesignsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ByProcessWithoutZap, 1, NoLeakedTagStorage", "GroupsStay, 3, public void leakedTags("})
+    @CsvSource({"KeepsAfterZap, 1, NoLeakedTagStorage", "GroupsStay, 3, public void leakedTags("})
     @Tag("slow")
     void aDesignThatMayLeakDoesNotPass(String design, int code, String expected) throws IOException {
         Path test = Files.writeString(directory.resolve("t.litmus"), "mmap mte=yes\nstg tag=7\nmadvise.pageout\nany\n");

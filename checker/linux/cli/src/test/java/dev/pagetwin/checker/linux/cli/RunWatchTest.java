@@ -1,16 +1,14 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.common.host.AtomicFile;
-import java.nio.charset.StandardCharsets;
-
-import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.pagetwin.checker.cli.Watching;
+import dev.pagetwin.checker.common.host.AtomicFile;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -196,7 +196,9 @@ class StockKernelTest {
                         "lost tags at call 7", "forgets-restore.cex:\n  FAIL", "FAIL: found 1 new failure: lost tags");
 
         run(ExitCode.PASS, "shrink", file, "--kernel", image, "--modules", modules);
-        assertThat(KernelCex.parse("shrunk", Files.readString(Path.of(file.toString().replace(".cex", "-shrunk.cex"))))
+        assertThat(KernelCex.parse(
+                                "shrunk",
+                                Files.readString(Path.of(file.toString().replace(".cex", "-shrunk.cex"))))
                         .finding()
                         .program()
                         .calls())

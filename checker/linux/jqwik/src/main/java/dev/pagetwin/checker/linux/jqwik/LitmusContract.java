@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.jqwik;
 
-import java.util.ArrayList;
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.jqwik.JunitCheck;
 import dev.pagetwin.checker.jqwik.LockstepChains;
@@ -9,11 +7,13 @@ import dev.pagetwin.checker.jqwik.RunsLitmusTests;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.litmus.check.LitmusDesigns;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Example;
 import org.apiguardian.api.API;

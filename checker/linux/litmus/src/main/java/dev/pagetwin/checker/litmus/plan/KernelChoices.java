@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.function.Predicate;
 

@@ -164,7 +164,8 @@ final class MigrationPlans {
                 (mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
         // On a pinned private page, the operation runs, but fails with EBUSY and leaves the PTE in place. Repeating it
         // would never end. So the loop stops at such a folio, which then gets one attempt after the loop.
-        Predicate<Machine> isPinned = m -> m.pinsOfFolio(rmap.head()) != 0 && !m.file().holds(rmap.head());
+        Predicate<Machine> isPinned =
+                m -> m.pinsOfFolio(rmap.head()) != 0 && !m.file().holds(rmap.head());
         Plan unmapAllUnlessPinned = repeat(when(isPinned, CANNOT_RUN, /* otherwise= */ unmapNext));
         Plan tryOnceIfStillMapped = ifPossible(unmapNext);
         return sequence(unmapAllUnlessPinned, tryOnceIfStillMapped);

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -303,7 +303,8 @@ class CaseRunnerTest {
     void aJointTableExplainsRowsThatDifferOnlyInUnknownValues() {
         JointTable table = new JointTable();
         for (String call : List.of("mlock", "munlock")) {
-            Litmus test = Litmus.parse("test", "setup order=2\nmmap len=4\nstore\n" + call + " len=4\na: observe\nshow a:mlocked");
+            Litmus test = Litmus.parse(
+                    "test", "setup order=2\nmmap len=4\nstore\n" + call + " len=4\na: observe\nshow a:mlocked");
             table.add(
                     call,
                     DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER)

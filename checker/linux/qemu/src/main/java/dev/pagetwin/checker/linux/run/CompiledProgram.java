@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.Output;
-
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;

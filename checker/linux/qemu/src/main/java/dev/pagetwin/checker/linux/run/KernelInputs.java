@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.model.script.steps.StepFile;
-import dev.pagetwin.checker.model.cex.CexExcerpt;
-import java.util.ArrayList;
-import java.util.List;
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.triage.cex.KernelMail;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
+import dev.pagetwin.checker.model.check.UnrunFiles;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Reads counterexamples for a whole kernel. */
 public final class KernelInputs {
@@ -65,7 +65,8 @@ public final class KernelInputs {
     private static KernelInput parse(CexFiles.Input input, CexExcerpt excerpt) {
         return excerpt.hasSystemCalls()
                 ? new KernelInput.Calls(excerpt.label(), KernelMail.parse(excerpt))
-                : new KernelInput.Steps(excerpt.label(), input.parseSteps(excerpt).counterexample());
+                : new KernelInput.Steps(
+                        excerpt.label(), input.parseSteps(excerpt).counterexample());
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.report.SearchReport;
@@ -18,6 +17,7 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;

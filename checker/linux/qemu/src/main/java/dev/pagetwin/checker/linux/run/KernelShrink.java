@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.model.cex.CexOutput;
-
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -14,6 +12,7 @@ import dev.pagetwin.checker.linux.triage.Shrinker;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
+import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Path;
 

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -81,7 +81,8 @@ public record KernelTarget(
         debug.check(inputs);
         Consumer<KernelRun> command = run -> new KernelReplay(run)
                 .replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
-        return unrun.addTo(runInNewGuests(context, command, /* passMessage= */ "").resultWithCompleteNotes(), context);
+        return unrun.addTo(
+                runInNewGuests(context, command, /* passMessage= */ "").resultWithCompleteNotes(), context);
     }
 
     @Override

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.model.script.steps.StepFile;
-import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.report.AddressSpaceNote;
@@ -13,6 +11,8 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.UnrunFiles;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,8 +36,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param unrun the files that were refused or skipped
  */
 public record UserTests(
-        List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled, UnrunFiles unrun) {
-    public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of(), new UnrunFiles());
+        List<Litmus> litmus,
+        boolean exhaustive,
+        List<UserProgram> programs,
+        List<CompiledProgram> compiled,
+        UnrunFiles unrun) {
+    public static final UserTests NONE =
+            new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of(), new UnrunFiles());
 
     /** The message of {@code linux run} if all tests pass. */
     public static final String PASSED = "no new failure";

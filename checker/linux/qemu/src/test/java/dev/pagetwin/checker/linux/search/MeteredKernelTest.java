@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import org.junit.jupiter.api.Test;
 
@@ -19,8 +19,6 @@ class MeteredKernelTest {
 
     @Test
     void aPrefixCostsTheSameAfterAnEarlierProgram() {
-        assertThat(stepsOfObserving(Program.parse("setup; mmap")))
-                .isPositive()
-                .isEqualTo(stepsOfObserving(null));
+        assertThat(stepsOfObserving(Program.parse("setup; mmap"))).isPositive().isEqualTo(stepsOfObserving(null));
     }
 }

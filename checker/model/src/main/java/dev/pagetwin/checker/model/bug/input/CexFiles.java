@@ -1,29 +1,29 @@
 package dev.pagetwin.checker.model.bug.input;
 
-import java.nio.file.FileVisitOption;
-import java.nio.file.FileSystemLoopException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.FileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Locale;
-import java.util.Set;
-import dev.pagetwin.checker.model.cex.CexExcerpt;
-import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileSystemLoopException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.FileVisitResult;
+import java.nio.file.FileVisitor;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -253,7 +253,8 @@ public final class CexFiles {
         }
         List<Path> tests = walk(directory).stream().filter(CexFiles::isTest).toList();
         if (tests.stream().noneMatch(file -> hasSuffix(file, required) || Files.isDirectory(file))) {
-            List<String> named = required.stream().filter(suffix -> !MAILS.contains(suffix)).toList();
+            List<String> named =
+                    required.stream().filter(suffix -> !MAILS.contains(suffix)).toList();
             throw new BadInput(directory + ": has no " + String.join(" or ", named) + " file");
         }
         return tests;

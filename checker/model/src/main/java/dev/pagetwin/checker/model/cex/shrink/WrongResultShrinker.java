@@ -1,27 +1,25 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
-import java.util.Map;
-import dev.pagetwin.checker.model.twin.FailureClass;
-
-import dev.pagetwin.spec.Bounds;
-import java.util.stream.Collectors;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.checker.common.stop.Stop;
-
-import dev.pagetwin.checker.model.twin.Run;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shrinks steps whose last one gives another result than its author claims, although the design agrees with the
@@ -89,7 +87,8 @@ public final class WrongResultShrinker {
         Op store = storeOfClaimedValue;
         boolean isStored = store == null;
         for (Op op : ops) {
-            boolean isImpossibleRace = op instanceof Raced raced && !raced.race().isPossible(run.machine());
+            boolean isImpossibleRace =
+                    op instanceof Raced raced && !raced.race().isPossible(run.machine());
             if (isImpossibleRace || isNew(op)) {
                 break;
             }
@@ -97,7 +96,9 @@ public final class WrongResultShrinker {
             if (run.hasFailed()) {
                 break;
             }
-            if (isStored && isSameInAnyProcess(op, claimStep) && run.results().getLast().equals(found)) {
+            if (isStored
+                    && isSameInAnyProcess(op, claimStep)
+                    && run.results().getLast().equals(found)) {
                 return new Run(List.copyOf(run.ops()), List.copyOf(run.results()), FAILURE);
             }
             isStored |= store != null && isSameInAnyProcess(op, store) && succeeded;
@@ -119,8 +120,8 @@ public final class WrongResultShrinker {
     private static boolean stores(Op op, Result value) {
         return kindOf(op).args().stream()
                 .filter(arg -> STORED.contains(arg.name()))
-                .anyMatch(arg ->
-                        arg.of(Raced.withoutRace(op)) instanceof Integer stored && value.equals(new Result.Value(stored)));
+                .anyMatch(arg -> arg.of(Raced.withoutRace(op)) instanceof Integer stored
+                        && value.equals(new Result.Value(stored)));
     }
 
     private static boolean isSameInAnyProcess(Op first, Op second) {

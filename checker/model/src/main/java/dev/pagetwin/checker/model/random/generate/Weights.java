@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.spec.state.Va;
-
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Ends;
 import dev.pagetwin.spec.op.Op;
@@ -10,6 +8,7 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.state.Call.Protecting;
+import dev.pagetwin.spec.state.Va;
 
 /**
  * Rules for how often the random {@link Generator} draws each operation. The default weights are in
@@ -92,7 +91,9 @@ public final class Weights {
      * </ul>
      */
     static boolean canInjectFailure(OpKind.Arg arg) {
-        return (arg.nullable() && arg.type() != Va.class) || arg.type() == Op.Alloc.class || arg.name().equals("busy");
+        return (arg.nullable() && arg.type() != Va.class)
+                || arg.type() == Op.Alloc.class
+                || arg.name().equals("busy");
     }
 
     /** The default weight of an operation, at least 1. */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.cex.CexLimits;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexLimits;
 import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.OldSteps;
@@ -84,7 +84,8 @@ final class StepFileLines {
             return !(CexTextRules.looksLikeStep(text) && text.contains("="));
         }
         boolean isPathOfDifference = text.startsWith("  ") && nextRow.startsWith("    spec ");
-        return !CexTextRules.looksLikeStep(text) && (isPathOfDifference || FOOTER_ROW.matcher(text).matches());
+        return !CexTextRules.looksLikeStep(text)
+                && (isPathOfDifference || FOOTER_ROW.matcher(text).matches());
     }
 
     /** Appends a row to the line that it continues. The new piece records the row's number and indentation. */

@@ -1,16 +1,15 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.checker.model.twin.Run;
-
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.script.page.ModelPages;
 import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;

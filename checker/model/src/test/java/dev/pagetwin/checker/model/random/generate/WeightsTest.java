@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import org.junit.jupiter.api.Test;
 
 class WeightsTest {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
-import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;

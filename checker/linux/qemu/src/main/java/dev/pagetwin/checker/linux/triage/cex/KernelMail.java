@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
-import dev.pagetwin.checker.model.cex.CexExcerpt;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.util.ArrayList;
 import java.util.List;

@@ -22,7 +22,8 @@ class KernelCallGraphTest {
                 void *const sys_call_table[4] = {0};
                 const long rela[] = {(long)&sys_call_table[2], 1027, (long)call};
                 """;
-        ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", source), "mm/a.c").withImage();
+        ToyKernel kernel =
+                ToyKernel.compile(tree, Map.of("mm/a.c", source), "mm/a.c").withImage();
 
         KernelCallGraph.Node call = KernelCallGraph.of(kernel.build(), kernel.tools())
                 .at(kernel.ran("call").nextSetBit(0))
