@@ -88,6 +88,9 @@ final class CexShow {
 
     private void printText(Counterexample replayed, RecordedRun recording) {
         Command command = output.command();
+        if (design != null && recording.divergence() == null) {
+            command.out().println("These steps no longer fail. The file has recorded:");
+        }
         if (command.isQuiet()) {
             command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(replayed)));
             return;

@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.model.check.FailureResults;
-import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.model.check.StepFileOutcome;
-import dev.pagetwin.checker.common.result.Verdict;
-
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.ServedModelLoader;
@@ -14,12 +8,17 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.model.check.StepFileOutcome;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
@@ -133,7 +132,7 @@ public final class StepShow {
                 }
                 printComment(result.text());
             }
-            case StepFileOutcome.Diverged(Bounds bounds, Run run, _) -> {
+            case StepFileOutcome.Diverged(Bounds bounds, Run run, boolean _) -> {
                 Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                                 design, compare, /* bug= */ null, bounds, run)
                         .withSource("hand-written steps");
@@ -155,7 +154,8 @@ public final class StepShow {
         }
         List<TestResult> tests = FileCheck.withUntestedParts(List.of(agreed.result()), design);
         Verdict verdict = RunResult.verdictOf(tests);
-        List<TestResult> reasons = tests.stream().filter(test -> test.verdict() == verdict).toList();
+        List<TestResult> reasons =
+                tests.stream().filter(test -> test.verdict() == verdict).toList();
         String title = verdict == Verdict.PASS
                 ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
                 : reasons.getFirst().text();

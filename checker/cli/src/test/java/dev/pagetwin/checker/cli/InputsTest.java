@@ -72,6 +72,35 @@ class InputsTest {
     }
 
     @Test
+    void anAttachedTestThatCannotRunIsNamed() throws IOException {
+        String mail = """
+                Subject: two
+                Content-Type: multipart/mixed; boundary=b
+
+                --b
+                Content-Disposition: attachment; filename="a.cex"
+
+                %s
+                --b
+                Content-Disposition: attachment; filename="b.steps"
+
+                %s
+                --b--
+                """.formatted(cex(), STEPS);
+        expect(replay(write("two.eml", mail)), ExitCode.BAD_INPUT, "the attachment b.steps");
+    }
+
+    @Test
+    void aCommentEndsWhereAnEditorEndsTheLine() throws IOException {
+        expect(replay(write("a.steps", STEPS + "# note\u2028ldg = 6\n")), ExitCode.BAD_INPUT, "U+2028");
+    }
+
+    @Test
+    void showSaysFirstThatACounterexampleNoLongerFails() throws IOException {
+        assertThat(CliRun.of("show", write("a.cex", stale())).out()).startsWith("These steps no longer fail");
+    }
+
+    @Test
     void showTakesAReplyThatQuotesTheSameCounterexample() throws IOException {
         Path thread = write("thread.mbox", MAIL + cex() + "\n" + MAIL + cex().replaceAll("(?m)^", "> "));
         expect(CliRun.of("show", thread), ExitCode.PASS, "unuse");
@@ -85,7 +114,10 @@ class InputsTest {
         write("c.eml", MAIL + cex());
         write("d.litmus", "mmap\n");
         write("patch.mbox", MAIL);
+        write("e.step", STEPS);
+        write("f.steps.txt", STEPS);
         CliRun run = replay(temp);
+        expect(run, ExitCode.BAD_INPUT, "e.step: PASS", "f.steps.txt: PASS");
         expect(run, ExitCode.BAD_INPUT, "0.cex:1:1", "A.CEX: FAIL", "b.Steps: PASS", "c.eml: REPRO", "d.litmus: SKIP");
         assertThat(run.out() + run.err()).doesNotContain("patch.mbox");
     }

@@ -103,9 +103,19 @@ class UsersFilesTest {
     }
 
     @Test
+    void anErrorReplacesAnOldTrace() {
+        Path trace = temp.resolve("a.itf");
+        CliRun.of("show", BUG, "--itf", trace);
+        assertThat(trace).content().contains("unuse");
+        assertThat(CliRun.of("show", "nonsense.cex", "--itf", trace).code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(trace).content().contains("nonsense.cex").doesNotContain("unuse");
+    }
+
+    @Test
     void aForgottenFileNameDoesNotCostTheInput() throws IOException {
         Path cex = Files.copy(SeededBugs.named(BUG).file(), temp.resolve("a.cex"));
         assertThat(CliRun.of("replay", "--ktap", cex).code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(CliRun.of("replay", "--ktap", cex, BUG).code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(cex).hasSameBinaryContentAs(SeededBugs.named(BUG).file());
     }
 

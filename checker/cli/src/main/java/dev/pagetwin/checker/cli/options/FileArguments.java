@@ -38,6 +38,9 @@ public final class FileArguments {
             "--lcov",
             "--record");
 
+    private static final List<String> NO_REPORTS =
+            List.of(".cex", ".steps", ".litmus", ".mbox", ".mbx", ".eml", ".patch", ".java");
+
     private final ParseResult command;
 
     public FileArguments(ParseResult parsed) {
@@ -80,7 +83,7 @@ public final class FileArguments {
     /**
      * Checks the named outputs, before the command starts.
      *
-     * @throws BadInput if an output is one of the {@link Inputs}, or two outputs are one file
+     * @throws BadInput if an output is one of the {@link Inputs} or named like one, or two outputs are one file
      */
     public void checkOutputs() {
         Map<String, Path> earlier = new LinkedHashMap<>();
@@ -89,6 +92,10 @@ public final class FileArguments {
                 Path file = Path.of(value);
                 if (Inputs.contain(file)) {
                     throw new BadInput(option + " " + file + ": is an input of this command; name another file");
+                }
+                if (CexFiles.hasSuffix(file, NO_REPORTS)) {
+                    // In "--ktap *.cex", the report's name was forgotten.
+                    throw new BadInput(option + " " + file + ": is named like a test or a source; name another file");
                 }
                 earlier.forEach((other, otherFile) -> {
                     if (Inputs.isSameFile(file, otherFile) && !AtomicFile.isSpecial(file)) {

@@ -20,6 +20,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.check.EarlyFailures;
 import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.report.Itf;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /**
@@ -243,6 +245,8 @@ public final class Reports {
         Reports reports = new Reports();
         CommandLine parser = new CommandLine(reports).setUnmatchedArgumentsAllowed(true);
         parser.getCommandSpec().parser().collectErrors(true).overwrittenOptionsAllowed(true);
+        OptionSpec itf = OptionSpec.builder("--itf").type(Path.class).build();
+        parser.getCommandSpec().addOption(itf);
         List<String> otherWords;
         try {
             otherWords = parser.parseArgs(args).unmatched();
@@ -260,6 +264,9 @@ public final class Reports {
         int nameLength = otherWords.indexOf("linux") == 0 ? 2 : 1;
         try (Inputs _ = Inputs.protect(inputs)) {
             reports.writeWithoutResult(otherWords.stream().limit(nameLength).collect(Collectors.joining(" ")), message);
+            if (itf.getValue() instanceof Path trace && Files.isRegularFile(trace)) {
+                replaceReport(trace, Json.text(Itf.withoutStates(message)) + "\n", Output::write);
+            }
         }
     }
 

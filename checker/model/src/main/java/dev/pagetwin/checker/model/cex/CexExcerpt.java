@@ -43,11 +43,7 @@ public record CexExcerpt(
         List<CexExcerpt> found = new ArrayList<>();
         for (String part : MimeDecoder.decode(file, bytes)) {
             CexTextRules.requireFewLines(file, part);
-            // Mail programs insert no-break spaces and spaces of zero width.
-            List<String> lines = part.replace('\u00a0', ' ')
-                    .replaceAll("[\\ufeff\\u200b]", "")
-                    .lines()
-                    .toList();
+            List<String> lines = linesOf(part);
             List<Header> headers = findHeaders(lines);
             if (found.size() + headers.size() > CexLimits.MAX_COUNTEREXAMPLES) {
                 throw new CexException(
@@ -78,6 +74,18 @@ public record CexExcerpt(
             }
         }
         return found.size() == 1 ? List.of(found.getFirst().withLabel(file)) : found;
+    }
+
+    static boolean isIn(String text) {
+        return !findHeaders(linesOf(text)).isEmpty();
+    }
+
+    private static List<String> linesOf(String text) {
+        // Mail programs insert no-break spaces and spaces of zero width.
+        return text.replace('\u00a0', ' ')
+                .replaceAll("[\\ufeff\\u200b]", "")
+                .lines()
+                .toList();
     }
 
     private CexExcerpt withLabel(String other) {

@@ -27,6 +27,8 @@ public final class CexTextRules {
     /** What {@link InputText} makes of a byte that is not UTF-8. */
     static final char INVALID_BYTE = '\ufffd';
 
+    private static final Pattern HIDDEN_LINE = Pattern.compile("\\v\\h*+[^\\s#]");
+
     private CexTextRules() {}
 
     /**
@@ -58,7 +60,11 @@ public final class CexTextRules {
      * @throws CexException if the rest has a character that cannot be seen, such as a no-break space
      */
     public static String withoutComment(String file, int lineNumber, String line) throws CexException {
-        String text = line.split("#", 2)[0].replace('\t', ' ').stripTrailing();
+        // An editor shows a new line after such a character, so what follows is no comment.
+        boolean hasHiddenLine = HIDDEN_LINE.matcher(line).find();
+        String text = (hasHiddenLine ? line : line.split("#", 2)[0])
+                .replace('\t', ' ')
+                .stripTrailing();
         for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
             int c = text.codePointAt(at);
             if (c == INVALID_BYTE) {

@@ -9,6 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.james.mime4j.MimeException;
 import org.apache.james.mime4j.stream.BodyDescriptor;
@@ -17,6 +19,7 @@ import org.apache.james.mime4j.stream.MimeConfig;
 import org.apache.james.mime4j.stream.MimeTokenStream;
 import org.apache.james.mime4j.util.CharsetUtil;
 import org.apache.james.mime4j.util.MimeUtil;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Extracts the text of a mail or an mbox, so that a counterexample can be read straight from a mail. Each body and
@@ -34,6 +37,9 @@ final class MimeDecoder {
 
     /** mime4j stacks one input stream for each level of nested parts, so unlimited nesting would overflow the stack. */
     private static final int MAX_DEPTH = 32;
+
+    private static final Pattern TEST_NAME =
+            Pattern.compile("(?i)name=\"?([^\";]{0,200}\\.(cex|steps|litmus)(\\.\\w{1,4})?)(\"|;|\\s*$)");
 
     private MimeDecoder() {}
 
@@ -72,6 +78,9 @@ final class MimeDecoder {
         /** Whether the mail has nested parts, a transfer encoding or a charset other than UTF-8. */
         private boolean needsDecoding;
 
+        /** The name of the current part, if it is that of a test. */
+        private @Nullable String attachedTest;
+
         Mails(String file) {
             this.file = file;
         }
@@ -96,6 +105,9 @@ final class MimeDecoder {
                 switch (state) {
                     case T_START_MESSAGE, T_START_BODYPART -> depth++;
                     case T_END_MESSAGE, T_END_BODYPART -> depth--;
+                    case T_FIELD ->
+                        noteAttachment(
+                                tokens.getField().getName(), tokens.getField().getBody());
                     case T_BODY -> readBody(tokens.getBodyDescriptor(), tokens.getDecodedInputStream());
                     default -> {}
                 }
@@ -108,7 +120,14 @@ final class MimeDecoder {
             }
         }
 
-        private void readBody(BodyDescriptor body, InputStream decoded) throws IOException {
+        private void noteAttachment(String field, String value) {
+            Matcher name = TEST_NAME.matcher(value);
+            if (field.toLowerCase(Locale.ROOT).startsWith("content-") && name.find()) {
+                attachedTest = name.group(1);
+            }
+        }
+
+        private void readBody(BodyDescriptor body, InputStream decoded) throws IOException, CexException {
             if (body.getMimeType().equals("text/html") && !parts.isEmpty()) {
                 // This repeats the plain text before it, with markup that no parser reads.
                 return;
@@ -118,7 +137,18 @@ final class MimeDecoder {
                 // An attached counterexample is UTF-8, and seldom declares a charset.
                 charset = StandardCharsets.UTF_8;
             }
-            parts.add(new String(decoded.readAllBytes(), charset));
+            String text = new String(decoded.readAllBytes(), charset);
+            String test = attachedTest;
+            attachedTest = null;
+            if (test != null && !CexExcerpt.isIn(text)) {
+                throw new CexException(
+                        file,
+                        1,
+                        1,
+                        "the attachment " + CexTextRules.printable(test)
+                                + " has no counterexample as text; save it, and run that file");
+            }
+            parts.add(text);
             needsDecoding |= MimeUtil.isBase64Encoding(body.getTransferEncoding())
                     || MimeUtil.isQuotedPrintableEncoded(body.getTransferEncoding())
                     || !charset.equals(StandardCharsets.UTF_8);

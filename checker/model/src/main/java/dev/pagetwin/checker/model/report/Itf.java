@@ -72,6 +72,11 @@ public final class Itf {
                         .toList());
     }
 
+    /** The trace of a command that has no result. */
+    public static Record withoutStates(String reason) {
+        return new Trace(new TraceMeta("ITF", FORMAT, /* source= */ "", "error", reason), List.of(), List.of());
+    }
+
     private static TraceState state(RecordedRun.StepSnapshot snapshot, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;

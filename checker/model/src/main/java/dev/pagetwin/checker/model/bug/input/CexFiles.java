@@ -44,6 +44,9 @@ public final class CexFiles {
 
     public static final List<String> LITMUS = List.of(".litmus");
 
+    /** Notepad adds .txt to a name. Such a file is run by its content, or refused. */
+    private static final List<String> MISNAMED = List.of(".step", ".cex.txt", ".steps.txt", ".litmus.txt");
+
     private CexFiles() {}
 
     /**
@@ -262,7 +265,10 @@ public final class CexFiles {
 
     private static boolean isTest(Path file) {
         if (!hasSuffix(file, MAILS)) {
-            return hasSuffix(file, REPLAYED) || hasSuffix(file, LITMUS) || Files.isDirectory(file);
+            return hasSuffix(file, REPLAYED)
+                    || hasSuffix(file, LITMUS)
+                    || hasSuffix(file, MISNAMED)
+                    || Files.isDirectory(file);
         }
         try {
             return !readUnparsed(file).excerpts().isEmpty();
