@@ -106,9 +106,9 @@ class UsersFilesTest {
     void anErrorReplacesAnOldTrace() {
         Path trace = temp.resolve("a.itf");
         CliRun.of("show", BUG, "--itf", trace);
-        assertThat(trace).content().contains("unuse");
+        assertThat(trace).content().contains(BUG);
         assertThat(CliRun.of("show", "nonsense.cex", "--itf", trace).code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(trace).content().contains("nonsense.cex").doesNotContain("unuse");
+        assertThat(trace).content().contains("nonsense.cex").doesNotContain(BUG);
     }
 
     @Test
