@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.design.guard.GuardWriter;
+import dev.pagetwin.checker.design.lines.ClassBytes;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -33,8 +32,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * class path. In a JUnit test, it is on the parent's.
  */
 final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
-    private static final int MAX_CLASS_BYTES = 16 << 20;
-
     static {
         // This loader and the LibraryLoader call each other. They lock per class name, since a lock per loader could
         // deadlock.
@@ -194,21 +191,9 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         if (alreadyDefined != null) {
             return alreadyDefined;
         }
-        byte[] withProbes = lineCoverage.withProbes(name, readBytes(file));
+        byte[] withProbes = lineCoverage.withProbes(name, ClassBytes.read(file));
         byte[] code = addGuards(name, withProbes, this, linesWithIdentityHashes::add);
         return defineClass(name, code, 0, code.length);
-    }
-
-    static byte[] readBytes(URL file) {
-        try (InputStream in = file.openStream()) {
-            byte[] bytes = in.readNBytes(MAX_CLASS_BYTES + 1);
-            if (bytes.length > MAX_CLASS_BYTES) {
-                throw new BadInput(file + ": found more than " + MAX_CLASS_BYTES + " bytes, expected a class file");
-            }
-            return bytes;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.design.guard.ClassOrigin;
+import dev.pagetwin.checker.design.lines.ClassBytes;
 import java.net.URL;
 
 /**
@@ -37,7 +38,7 @@ final class LibraryLoader extends ClassLoader {
         if (alreadyDefined != null) {
             return alreadyDefined;
         }
-        byte[] original = DesignClassLoader.readBytes(file);
+        byte[] original = ClassBytes.read(file);
         byte[] guarded = DesignClassLoader.addGuards(name, original, this, /* identityHashes= */ line -> {});
         return defineClass(name, guarded, 0, guarded.length);
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.design.lines.ClassBytes;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -59,7 +60,6 @@ final class OwnClassDetector {
      * so a search of its bytes is enough.
      */
     private static boolean refersToPagetwin(URL classFile) {
-        return new String(DesignClassLoader.readBytes(classFile), StandardCharsets.ISO_8859_1)
-                .contains("dev/pagetwin/");
+        return new String(ClassBytes.read(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
     }
 }

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.design.lines;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URL;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -160,13 +157,9 @@ final class ReachableCode {
         if (url == null) {
             return Optional.empty();
         }
-        try (InputStream in = url.openStream()) {
-            byte[] bytes = in.readAllBytes();
-            ClassNode type = new ClassNode();
-            new ClassReader(bytes).accept(type, ClassReader.SKIP_FRAMES);
-            return Optional.of(new ClassFile(bytes, type));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        byte[] bytes = ClassBytes.read(url);
+        ClassNode type = new ClassNode();
+        new ClassReader(bytes).accept(type, ClassReader.SKIP_FRAMES);
+        return Optional.of(new ClassFile(bytes, type));
     }
 }
