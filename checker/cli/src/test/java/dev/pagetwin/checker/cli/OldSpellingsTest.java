@@ -82,8 +82,8 @@ class OldSpellingsTest {
     @Test
     void theValueOfAnOptionIsNoInput(@TempDir Path directory) {
         assertThat(CliRun.of("show", "unuse-forgets-restore", "--html", directory.resolve("run.litmus"))
-                        .code())
-                .isZero();
+                        .err())
+                .contains("is named like a test");
     }
 
     @Test

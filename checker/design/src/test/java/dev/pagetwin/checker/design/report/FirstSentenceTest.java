@@ -165,7 +165,7 @@ class FirstSentenceTest {
         String sentence = sentenceOf(
                 "BySlot",
                 "saved.remove(slot);",
-                "if (slot > 0) saved.remove(slot); } @Override public void leakedTags(java.util.function.Consumer<String> report) {",
+                "if (slot > 0) saved.remove(slot); } @Override public void leakedTags(java.util.function.Consumer<String> report) { if (saved.size() > 9) report.accept(\"many\");",
                 CompiledDesigns.SWAP_OUT
                         + "; munmap; zap; mmap mte=no; fault; reclaim.add-to-swap; reclaim.unmap; reclaim.writeback; reclaim.drop");
 

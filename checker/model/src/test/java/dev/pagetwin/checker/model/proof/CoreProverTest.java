@@ -48,7 +48,7 @@ class CoreProverTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '#', textBlock = """
+    @CsvSource(delimiter = '#', commentCharacter = '\\', textBlock = """
                     n = 1;                                                     # of the kind ASSIGNMENT
                     int m; bad.add(n);                                         # of the kind VARIABLE
                     set.add(n + 1);                                            # of the kind PLUS
@@ -87,7 +87,7 @@ class CoreProverTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '#', textBlock = """
+    @CsvSource(delimiter = '#', commentCharacter = '\\', textBlock = """
                     record R(int n) { R { n = 0; } }                                   # explicit <init> of R
                     record R(int n) { public int n() { return 0; } }                   # explicit n of R
                     record R(int n) { boolean equals(R other) { return true; } }       # explicit equals of R
@@ -119,7 +119,7 @@ class CoreProverTest {
 
     /** After the statements, the condition is always true. The second proof shows that it is reached. */
     @ParameterizedTest
-    @CsvSource(delimiter = '#', textBlock = """
+    @CsvSource(delimiter = '#', commentCharacter = '\\', textBlock = """
                     set.remove(n);                                  # set.add(n)
                     set.add(n);                                     # set.remove(n) && !set.remove(n)
                     map.put(n, 1);                                  # required(map.put(n, -2)) == 1
@@ -142,7 +142,7 @@ class CoreProverTest {
 
     /** Java's contract for streams lets each of these steps reach its last statement. */
     @ParameterizedTest
-    @CsvSource(delimiter = '#', textBlock = """
+    @CsvSource(delimiter = '#', commentCharacter = '\\', textBlock = """
                     int first = set.stream().findAny().orElse(0); require(first != set.stream().findAny().orElse(0));
                     require(set.contains(n) && !map.containsKey(n) && set.stream().anyMatch(m -> required(map.get(m)) > 0));
                     """)
