@@ -812,7 +812,7 @@ public final class StoreDesigns {
         void forget() {}
     }
 
-    /** The same, with a map that pagetwin cannot copy. */
+    /** A {@link CachesForEver} with a map that pagetwin cannot copy. */
     public static class CachesUncopyably extends CachesForEver {
         @Override
         Map<Integer, byte[]> table() {

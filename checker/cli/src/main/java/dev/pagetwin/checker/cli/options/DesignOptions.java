@@ -66,6 +66,7 @@ public final class DesignOptions {
     static final class ShortName implements ITypeConverter<String> {
         private static final int MAX_LENGTH = 1000;
 
+        /** @throws TypeConversionException if the value is too long */
         @Override
         public String convert(String value) {
             if (value.length() > MAX_LENGTH) {

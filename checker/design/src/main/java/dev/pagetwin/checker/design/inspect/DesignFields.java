@@ -6,6 +6,7 @@ import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.Scratch;
 import dev.pagetwin.impl.arch.TagStorageEnv;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

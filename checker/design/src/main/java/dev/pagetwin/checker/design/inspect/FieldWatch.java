@@ -38,6 +38,7 @@ final class FieldWatch implements QueryWatch {
         }
     }
 
+    /** @throws Unsupported if a field has changed */
     @Override
     public void after(String method) {
         if (queriesToSkip > 0) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.design.lines.LeakCheckCode;

@@ -22,7 +22,7 @@ final class LeakRule {
         this.design = design;
         this.fields = fields;
         this.atBoot = fields.state().stream()
-                .mapToLong(field -> contents(field).value())
+                .mapToLong(field -> contents(design, field).value())
                 .toArray();
     }
 
@@ -30,7 +30,7 @@ final class LeakRule {
     List<Field> leftovers() {
         List<Field> leftovers = new ArrayList<>();
         for (int i = 0; i < atBoot.length; i++) {
-            ObjectHash now = contents(fields.state().get(i));
+            ObjectHash now = contents(design, fields.state().get(i));
             if (now.value() != atBoot[i] || now.unreadable() != null) {
                 leftovers.add(fields.state().get(i));
             }
@@ -45,7 +45,7 @@ final class LeakRule {
     /** How a leftover differs, such as {@code charged: 0 -> 1}. */
     String describe(Field leftover, FieldSnapshot boot) {
         String name = leftover.getName();
-        Class<?> unreadable = contents(leftover).unreadable();
+        Class<?> unreadable = contents(design, leftover).unreadable();
         if (unreadable != null) {
             return name + ": holds a " + unreadable.getName() + ", which pagetwin cannot look into";
         }
@@ -57,7 +57,7 @@ final class LeakRule {
         return changes.isEmpty() ? name + ": has other contents" : Phrases.first(3, changes);
     }
 
-    private ObjectHash contents(Field field) {
+    private static ObjectHash contents(Object design, Field field) {
         return ObjectHash.ofContents(ReflectedClasses.read(field, design), design);
     }
 }

@@ -12,6 +12,12 @@ public final class ClassBytes {
 
     private ClassBytes() {}
 
+    /**
+     * Reads the whole file.
+     *
+     * @throws BadInput if it is over the limit
+     * @throws UncheckedIOException if it cannot be read
+     */
     public static byte[] read(URL file) {
         try (InputStream in = file.openStream()) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);

@@ -62,7 +62,7 @@ public final class LineCoverage {
     /** The name and descriptor of each method that the design's code calls. */
     private final Set<String> calledSignatures = new HashSet<>();
 
-    /** Those of them that a hook can reach. */
+    /** The signatures that the hooks may call. */
     private final Set<String> calledByHooks = new HashSet<>();
 
     /** Messages about class files that could not be read or instrumented. */

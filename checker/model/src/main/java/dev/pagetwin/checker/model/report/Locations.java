@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -39,9 +38,9 @@ public final class Locations {
         }
         Matcher place = SOURCE_LINE.matcher(String.join("\n", places));
         while (place.find()) {
-            Path source = design.origin().findSource(Objects.requireNonNull(place.group(1)));
+            Path source = design.origin().findSource(String.valueOf(place.group(1)));
             if (source != null) {
-                int line = Integer.parseInt(Objects.requireNonNull(place.group(2)));
+                int line = Integer.parseInt(String.valueOf(place.group(2)));
                 return new TestResult.Location(source.toString(), line, inSteps.rule(), inSteps.trace());
             }
         }

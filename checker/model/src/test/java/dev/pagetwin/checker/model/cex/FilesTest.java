@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.report.CexOutput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
+import dev.pagetwin.impl.arch.Scratch;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.lang.foreign.MemorySegment;

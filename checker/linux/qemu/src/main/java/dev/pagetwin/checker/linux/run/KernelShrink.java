@@ -12,8 +12,8 @@ import dev.pagetwin.checker.linux.triage.Shrinker;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
-import dev.pagetwin.checker.model.cex.CexOutput;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.report.CexOutput;
 import java.nio.file.Path;
 
 /**

@@ -1,8 +1,10 @@
-package dev.pagetwin.checker.model.cex;
+package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
