@@ -222,7 +222,9 @@ public final class SizeDesigns {
         }
 
         int add(int block, int pages) {
-            return users.merge(block, pages, Integer::sum);
+            int count = users.merge(block, pages, Integer::sum);
+            users.remove(block, 0);
+            return count;
         }
 
         @Override

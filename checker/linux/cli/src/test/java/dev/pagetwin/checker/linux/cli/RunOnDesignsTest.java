@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.Watching;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -137,7 +136,7 @@ class RunOnDesignsTest {
         Watching watching = new Watching("linux", "run", directory.toString());
         try {
             assertThat(watching.next()).contains("PASS");
-            Output.write(test, "mmap\nforbid 1:result=0\n");
+            Files.writeString(test, "mmap\nforbid 1:result=0\n");
             assertThat(watching.next()).contains("does not hold");
         } finally {
             assertThat(watching.interrupt()).isEqualTo(ExitCode.FAIL);

@@ -110,8 +110,8 @@ class RunWatchTest {
         write("series.mbox", FakeLinux.patch("mm: unmap", "munmap", "count(mm);"));
         write("tests/a.litmus", "mmapp");
         write("tests/b.litmus", "mmap\nmunmap len=5");
-        assertThat(watch()).contains("a.litmus:1:1: found 'mmapp'");
-        assertThat(save("tests/a.litmus", "mmap")).containsSubsequence("b.litmus:", "PASS", "a.litmus:", "PASS");
+        assertThat(watch()).contains("a.litmus:1:1: found 'mmapp'").containsSubsequence("b.litmus:", "PASS");
+        assertThat(save("tests/a.litmus", "mmap")).containsSubsequence("a.litmus:", "PASS");
         assertThat(save("tests/a.litmus", "mmap len=2")).contains("PASS").doesNotContain("b.litmus");
         assertThat(save("linux/mm/bug.c", "\terror();\n")).contains("mm/bug.c:1:2: error");
         assertThat(guests()).isEmpty();

@@ -90,8 +90,8 @@ public final class Watch {
 
     /**
      * Runs tests after a save. It first retries the tests that gave no result last time, and then runs the tests that
-     * the save affects. These are two separate runs, because one broken test ends a whole run with an error, and would
-     * hide the result of the test that the user has just saved.
+     * the save affects. These are two separate runs, because a test that does not build ends a whole run with an error,
+     * and would hide the result of the test that the user has just saved.
      */
     private void runAfterSave(Saves.Changes changes, List<Path> allTests) {
         boolean kernelHasChanged = !changes.kernelFiles().isEmpty();
