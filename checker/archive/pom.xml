@@ -167,13 +167,13 @@
                   <thirdPartyFilename>THIRD-PARTY.txt</thirdPartyFilename>
                   <excludedGroups>dev.pagetwin</excludedGroups>
                   <includedScopes>compile,runtime</includedScopes>
-                  <failIfWarning>true</failIfWarning>
+                  <failOnMissing>true</failOnMissing>
                   <failOnBlacklist>true</failOnBlacklist>
                   <sortArtifactByName>true</sortArtifactByName>
                   <!-- One name for each, as they are spelt in many ways. -->
                   <licenseMerges>
                     <licenseMerge>Apache-2.0|Apache 2.0|The Apache License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
-                    <licenseMerge>BSD|The BSD License|The (New) BSD License|BSD-3-Clause|3-Clause BSD License</licenseMerge>
+                    <licenseMerge>BSD|The BSD License|The (New) BSD License|BSD-2-Clause|BSD-3-Clause|3-Clause BSD License</licenseMerge>
                     <licenseMerge>MIT|The MIT License</licenseMerge>
                   </licenseMerges>
                   <!-- All that may be in the jars; whoever brings another one decides that here. -->
