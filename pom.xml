@@ -477,6 +477,14 @@
             <detectOfflineLinks>false</detectOfflineLinks>
             <quiet>true</quiet>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            <!-- javadoc needs each class that the Checker Framework's annotations in a jar refer to. -->
+            <additionalDependencies>
+              <additionalDependency>
+                <groupId>org.apache.james</groupId>
+                <artifactId>apache-mime4j-core</artifactId>
+                <version>${mime4j.version}</version>
+              </additionalDependency>
+            </additionalDependencies>
           </configuration>
           <executions>
             <execution>
