@@ -55,11 +55,11 @@ class ImplementationTest {
         chain.run();
     }
 
-    @Property(seed = "7")
+    @Property(seed = "5")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
             step mmap mm=A va=v0 len=2 prot=rw mte=yes
             step large.fault mm=A va=v0 order=1 page=p0
-            bulk.mremap mm=A va=v1 len=1 size=1 to=v6
+            mremap mm=A va=v1 len=1 size=1 to=v3 race=gup:A:v1:read2
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
