@@ -124,6 +124,10 @@ public final class Kernel extends KernelPaths {
         return core.geometry;
     }
 
+    public Tuning tuning() {
+        return core.tuning;
+    }
+
     /**
      * The classes of the architecture's code: the class of its hooks, and the classes for contpte and for dynamic tag
      * storage if the machine has these features.
@@ -183,6 +187,12 @@ public final class Kernel extends KernelPaths {
         core.frames.setListener(listener);
         core.mms.tables().setListener(listener);
         core.storage.setListener(listener);
+    }
+
+    /** Sets the keeper of the free lists. Call it before the first step. */
+    public void setFreeListener(FreeListener listener) {
+        core.frames.setFreeListener(listener);
+        core.swap.setFreeListener(listener);
     }
 
     /**

@@ -65,6 +65,16 @@ public final class KernelView {
         return VmaFlags.mapped(k.mms.vma(mm, va));
     }
 
+    /** How many pages from {@code va}, and at most {@code max}, are mapped alike or are all unmapped. */
+    public int vmaRunLength(int mm, @VpnNo int va, int max) {
+        return k.mms.vmaRunLength(mm, va, max);
+    }
+
+    /** Whether any address space has a {@code VM_MTE} VMA. */
+    public boolean anyVmaMte() {
+        return k.mms.anyTagged();
+    }
+
     /** The VMA's protection. */
     public Prot vmaProt(int mm, @VpnNo int va) {
         return VmaFlags.prot(k.mms.vma(mm, va));
@@ -99,6 +109,16 @@ public final class KernelView {
         long pte = k.mms.pte(mm, va);
         pteWatch.after("get");
         return pte;
+    }
+
+    /** The first PTE that is not empty from {@code first} to {@code last}, or -1. */
+    public @VpnNo int firstPopulated(int mm, int first, int last) {
+        return k.mms.firstPopulated(mm, first, last);
+    }
+
+    /** The first swap entry from {@code first} to {@code last}, or -1. */
+    public @VpnNo int firstSwapped(int mm, int first, int last) {
+        return k.mms.firstSwapped(mm, first, last);
     }
 
     /** Whether the PTE is a swap entry. */
@@ -278,6 +298,11 @@ public final class KernelView {
     /** {@code _refcount} of the folio. */
     public int refcount(@PfnNo int pfn) {
         return k.frames.refcount(pfn);
+    }
+
+    /** The pins on the page's folio. */
+    public int pincount(@PfnNo int pfn) {
+        return k.frames.pincount(pfn);
     }
 
     /** The number of PTEs that map the page. Unlike Linux's {@code _mapcount}, it starts at 0. */

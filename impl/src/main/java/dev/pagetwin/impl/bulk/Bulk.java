@@ -98,7 +98,7 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long result = steps.fork.fork(mm, child);
-        boolean useFastPaths = fastPaths.isGranted();
+        boolean useFastPaths = fastPaths.isGrantedToForkAndZap();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
             int handled = useFastPaths ? forkRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
@@ -127,7 +127,7 @@ public final class Bulk {
     /** If the process is in the middle of zapping a range, zaps the rest of that range. */
     private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
-            if (fastPaths.isGranted()) {
+            if (fastPaths.isGrantedToForkAndZap()) {
                 zapRange(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
                 // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);

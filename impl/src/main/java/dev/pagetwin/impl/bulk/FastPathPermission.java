@@ -2,28 +2,24 @@ package dev.pagetwin.impl.bulk;
 
 import dev.pagetwin.impl.path.shared.Core;
 
-/** Decides whether {@link Bulk} may use its fast paths, or must take single steps of the simulated kernel. */
+/** Decides whether {@link Bulk} may use its fast paths, or must take single steps. */
 final class FastPathPermission {
     private final Core k;
+    private final boolean referencePaths;
 
-    /**
-     * Whether the fast paths are valid for this kernel. They imitate the standard steps, so they are not valid if a
-     * step was replaced by a variant, such as a deliberate bug. Nor do they support dynamic tag storage, where the
-     * kernel must reserve memory for a page's tags.
-     */
-    private final boolean areValidForKernel;
-
-    /** @param referencePaths whether all steps are the standard ones, with none replaced by a variant */
+    /** @param referencePaths whether no step is replaced by a variant, which the fast paths would not imitate */
     FastPathPermission(Core k, boolean referencePaths) {
         this.k = k;
-        areValidForKernel = referencePaths && !k.storage.isDynamic();
+        this.referencePaths = referencePaths;
     }
 
-    /**
-     * Whether the fast paths may be used now. They report no hardware events, such as PTE writes. So they must not run
-     * while the checker has attached a listener for these events.
-     */
+    /** The fast paths report no hardware events, so they must not run while the checker listens. */
+    boolean isGrantedToForkAndZap() {
+        return referencePaths && !k.frames.hasListener();
+    }
+
+    /** The other fast paths do not know that a page may lack tag storage. */
     boolean isGranted() {
-        return areValidForKernel && !k.frames.hasListener();
+        return isGrantedToForkAndZap() && !k.storage.isDynamic();
     }
 }

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Speeds up fork for {@link Bulk}, which runs whole system calls, by copying a <em>run</em> of consecutive PTEs at
- * once. A run consists either of swap entries, or of present PTEs of order-0 pages.
+ * once. A run consists either of swap entries, or of present PTEs of order-0 pages and whole contpte blocks.
  *
  * <p>The arch code may guarantee that its hooks would do nothing. Most present PTEs are then copied by a <em>fast
  * loop</em>, which calls no hook. Where it stops, {@link #forkOne} copies one PTE, and then the fast loop goes on.
@@ -51,11 +51,13 @@ final class ForkRuns extends PteRuns {
                 addToStatistics(FastLoop.FORK, sharedPages);
                 i += sharedPages;
             }
-            boolean copiedAnother = i < count && forkOne(mm, child, Ids.vpn(va + i), from + i, to + i);
-            if (!copiedAnother) {
+            if (canUseFastLoop && count - i >= k.geometry.cont() && forkBlock(mm, Ids.vpn(va + i), from + i, to + i)) {
+                i += k.geometry.cont();
+            } else if (i < count && forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
+                i++;
+            } else {
                 break;
             }
-            i++;
         }
         // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
         tables.inheritPfnBounds(child, mm);
@@ -94,6 +96,40 @@ final class ForkRuns extends PteRuns {
         return count;
     }
 
+    /**
+     * Shares the pages of a contpte block, if the child's PTEs would fold. As after single steps, the child's block is
+     * folded and the parent's is not.
+     */
+    private boolean forkBlock(int mm, @VpnNo int va, int from, int to) {
+        int size = k.geometry.cont();
+        long first = ptes[from];
+        @PfnNo int pfn = PteCodec.pfn(first);
+        boolean beginsBlock = size > 1 && ((va | pfn) & (size - 1)) == 0;
+        if (!beginsBlock || !PteCodec.isPresent(first) || !PteCodec.isValid(first)) {
+            return false;
+        }
+        if (frames.pages(pfn) < size || k.mms.isPmdMapped(mm, va)) {
+            return false;
+        }
+        long gathered = first;
+        for (int i = 0; i < size; i++) {
+            long pte = ptes[from + i];
+            boolean isAlike = PteCodec.common(pte) == PteCodec.advance(PteCodec.common(first), i);
+            if (!isAlike || ptes[to + i] != PteCodec.NONE || needsSetPteHook(pte, Ids.pfn(pfn + i))) {
+                return false;
+            }
+            gathered = PteCodec.withFlagsOf(gathered, pte);
+        }
+        long shared = PteCodec.wrprotect(gathered);
+        long copy = PteCodec.withCont(PteCodec.mkYoung(shared));
+        for (int i = 0; i < size; i++) {
+            ptes[from + i] = PteCodec.isCont(first) ? PteCodec.advance(shared, i) : PteCodec.wrprotect(ptes[from + i]);
+            ptes[to + i] = PteCodec.advance(copy, i);
+        }
+        frames.shareWithChild(pfn, size);
+        return true;
+    }
+
     /** Shares one page with the child. Returns false, changing nothing, if the PTE must go the slow way. */
     private boolean forkOne(int mm, int child, @VpnNo int va, int from, int to) {
         long pte = PteCodec.canonical(ptes[from]);
@@ -130,11 +166,7 @@ final class ForkRuns extends PteRuns {
             if (!PteCodec.isSwap(pte) || ptes[to + i] != PteCodec.NONE) {
                 break;
             }
-            // This fails if the swap count is at its maximum.
-            boolean countRaised = swap.duplicate(swap.slot(pte));
-            if (!countRaised) {
-                break;
-            }
+            swap.duplicate(swap.slot(pte));
             // The entry loses its exclusive bit.
             long shared = PteCodec.swapShared(pte);
             ptes[from + i] = shared;

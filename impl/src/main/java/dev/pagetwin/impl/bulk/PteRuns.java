@@ -17,8 +17,8 @@ import java.util.Set;
  *
  * <p>Each call of a fast path processes one <em>run</em>, a sequence of consecutive ordinary PTEs, and returns its
  * length. If that is 0, {@link Bulk} takes a single step instead. An <em>ordinary</em> PTE is a swap entry, or maps an
- * order-0 folio. PMD mappings, migration entries, the zero page and contpte blocks are not ordinary. Most fast paths
- * work alike:
+ * order-0 folio. PMD mappings, migration entries and the zero page are not ordinary, and only fork and zap know large
+ * folios. Most fast paths work alike:
  *
  * <ol>
  *   <li>They read once what cannot change during the run, such as the VMA flags and whether any page is pinned.

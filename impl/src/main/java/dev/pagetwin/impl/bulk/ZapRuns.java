@@ -7,6 +7,7 @@ import dev.pagetwin.impl.page.FrameWord;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
 import java.util.Set;
 
 /**
@@ -23,7 +24,7 @@ final class ZapRuns extends PteRuns {
     /** Whether the hook for zapping a PTE does nothing. */
     private final boolean zapHookIsNoOp;
 
-    /** Whether the hook for freeing a page only clears its tag flags. */
+    /** Whether freeing a page only clears its tag flags: the hook does no more, and there is no block to release. */
     private final boolean freeClearsFlags;
 
     /** Whether the kernel has a shmem file, whose pages the fast loop must leave alone. */
@@ -34,7 +35,7 @@ final class ZapRuns extends PteRuns {
         // offsets() is the size of the file in pages.
         hasFile = k.geometry.offsets() > 0;
         zapHookIsNoOp = guarantees.contains(Guarantee.ZAP_IDLE);
-        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
+        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS) && !k.storage.isDynamic();
     }
 
     /**
@@ -51,18 +52,23 @@ final class ZapRuns extends PteRuns {
         boolean swapped = PteCodec.isSwap(firstPte);
         // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
         boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.noPinsOrMigrations();
+        boolean freesPages = freeClearsFlags && frames.freeListener() == null;
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isPresentNonContpte(ptes[at + i])) {
-                int zapped = zapPresentRun(ptes, at + i, count - i, frameWords, /* freesPages= */ freeClearsFlags);
+                int zapped = zapPresentRun(ptes, at + i, count - i, frameWords, freesPages);
                 addToStatistics(FastLoop.ZAP, zapped);
                 i += zapped;
             }
-            boolean zappedAnother = i < count && zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins);
-            if (!zappedAnother) {
+            if (i < count && zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins)) {
+                i++;
+                continue;
+            }
+            int zapped = canUseFastLoop && i < count ? zapFolio(mm, Ids.vpn(va + i), at + i, count - i) : 0;
+            if (zapped == 0) {
                 break;
             }
-            i++;
+            i += zapped;
         }
         // The loop has written the raw array. Bring the PTE counters up to date.
         tables.updatePteCounts(at, firstPte, PteCodec.NONE, i);
@@ -96,6 +102,31 @@ final class ZapRuns extends PteRuns {
             ptes[at + i] = PteCodec.NONE;
         }
         return count;
+    }
+
+    /**
+     * Zaps the PTEs of a whole large folio, in order and outside the swap cache. No contpte block reaches beyond its
+     * folio, so none needs unfolding. Returns their number.
+     */
+    private int zapFolio(int mm, @VpnNo int va, int at, int max) {
+        if (!PteCodec.isPresent(ptes[at]) || k.mms.isPmdMapped(mm, va)) {
+            return 0;
+        }
+        @PfnNo int head = frames.head(PteCodec.pfn(ptes[at]));
+        int pages = frames.pages(head);
+        if (pages > max || frames.inSwapCache(head)) {
+            return 0;
+        }
+        for (int i = 0; i < pages; i++) {
+            if (!PteCodec.isPresent(ptes[at + i]) || PteCodec.pfn(ptes[at + i]) != head + i) {
+                return 0;
+            }
+        }
+        Arrays.fill(ptes, at, at + pages, PteCodec.NONE);
+        if (frames.dropMappingsAndReferences(head)) {
+            k.pages.free(head);
+        }
+        return pages;
     }
 
     private boolean isShmemPage(int pfn) {

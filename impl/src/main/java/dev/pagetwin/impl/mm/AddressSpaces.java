@@ -391,6 +391,11 @@ public final class AddressSpaces {
         return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
     }
 
+    /** The first migration entry from first to last, or {@link Ids#NO_VPN}. */
+    public @VpnNo int firstMigrating(int mm, int first, int last) {
+        return firstOfKinds(mm, first, last, PteCounts.MIGRATION_MASK);
+    }
+
     /** The first mapped PTE (even of the zero page) or migration entry in the range, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstWithPage(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);

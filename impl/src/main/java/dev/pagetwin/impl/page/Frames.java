@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.page;
 
+import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
@@ -64,6 +65,8 @@ public final class Frames {
     /** The checker's observer, which is told of allocations and tag writes and checks their order. May be null. */
     private @Nullable HardwareListener listener;
 
+    private @Nullable FreeListener freeListener;
+
     /**
      * Creates the frames, all free, for a machine with the sizes in {@code geometry}.
      *
@@ -86,6 +89,14 @@ public final class Frames {
 
     public void setListener(@Nullable HardwareListener value) {
         listener = value;
+    }
+
+    public void setFreeListener(FreeListener value) {
+        freeListener = value;
+    }
+
+    public @Nullable FreeListener freeListener() {
+        return freeListener;
     }
 
     // ---- allocation and references
@@ -143,6 +154,9 @@ public final class Frames {
         structPages.keepOnly(pfn, FrameWord.MTE_BITS);
         pincount.set(pfn, 0);
         migrationTo.set(pfn, Ids.NO_PFN);
+        if (freeListener != null) {
+            freeListener.frameFreed(pfn);
+        }
     }
 
     /** The folio's head page, or the frame itself if it is free. */
@@ -525,6 +539,24 @@ public final class Frames {
             addToMapcount(pfn, 1);
         }
         return true;
+    }
+
+    /** Shares {@code count} pages of one folio, which is not pinned, with the child of a fork. */
+    public void shareWithChild(@PfnNo int first, int count) {
+        for (int pfn = first; pfn < first + count; pfn++) {
+            words[pfn] &= ~(long) FrameWord.ANON_EXCLUSIVE;
+            addToMapcount(pfn, 1);
+        }
+        addToRefcount(head(first), count);
+    }
+
+    /** Drops a mapping and a reference of each page of a folio. Returns whether those were the last references. */
+    public boolean dropMappingsAndReferences(@PfnNo int head) {
+        int pages = pages(head);
+        for (int i = 0; i < pages; i++) {
+            removeRmap(Ids.pfn(head + i));
+        }
+        return addToRefcount(head, -pages) == 0;
     }
 
     /** Whether the page is order-0 and outside the swap cache. */

@@ -3,7 +3,6 @@ package dev.pagetwin.impl.rep;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
@@ -27,8 +26,7 @@ final class SlotCheck {
     /** @throws RepError at the slot's first counter, flag or back pointer that disagrees with the rest */
     void check(@SlotNo int slot) {
         int swapEntries = recount.swapEntries(slot);
-        // The swap count cannot exceed MAX_COUNT.
-        if (k.swap.count(slot) != Math.min(swapEntries, SwapMap.MAX_COUNT)) {
+        if (k.swap.count(slot) != swapEntries) {
             throw new RepError("slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries);
         }
         checkCachedPage(slot);

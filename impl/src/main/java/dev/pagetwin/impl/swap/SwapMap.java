@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.swap;
 
+import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
@@ -9,6 +10,8 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
  * The swap devices and their slots. Slots are numbered across all devices.
@@ -35,13 +38,11 @@ import java.util.Arrays;
  * </pre>
  */
 public final class SwapMap {
-    /**
-     * The maximum swap count ({@code SWAP_MAP_MAX}). Linux can count higher by allocating a continuation page, but this
-     * model behaves as if that allocation always failed.
-     */
-    public static final int MAX_COUNT = 0x3e;
-
     private static final int COUNT_MASK = 0x3f;
+
+    /** {@code COUNT_CONTINUED}: the count is at least this, and the rest is in {@link #continuations}. */
+    private static final int CONTINUED = COUNT_MASK;
+
     private static final int HAS_CACHE = 0x40;
     private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
@@ -69,6 +70,10 @@ public final class SwapMap {
     /** How many slots of each swap device are not free. */
     private final int[] usedCounts;
 
+    private final IntIntHashMap continuations = new IntIntHashMap(0);
+
+    private @Nullable FreeListener freeListener;
+
     public SwapMap(Geometry geometry) {
         this.geometry = geometry;
         deviceStates = new byte[geometry.devices()];
@@ -81,6 +86,10 @@ public final class SwapMap {
         data = new byte[slots];
         cache = new @PfnNo int[slots];
         Arrays.fill(cache, Ids.NO_PFN);
+    }
+
+    public void setFreeListener(FreeListener value) {
+        freeListener = value;
     }
 
     // ---- the swap devices
@@ -154,7 +163,8 @@ public final class SwapMap {
 
     /** The slot's swap count. */
     public int count(@SlotNo int slot) {
-        return map[slot] & COUNT_MASK;
+        int count = map[slot] & COUNT_MASK;
+        return count == CONTINUED ? count + continuations.get(slot) : count;
     }
 
     public boolean hasCache(@SlotNo int slot) {
@@ -166,22 +176,26 @@ public final class SwapMap {
         return hasCache(slot) && cache[slot] == Ids.NO_PFN && !inSlotCache(slot);
     }
 
-    /** {@code swap_duplicate}: increments the swap count. Returns false, changing nothing, at {@link #MAX_COUNT}. */
-    public boolean duplicate(@SlotNo int slot) {
-        if (count(slot) >= MAX_COUNT) {
-            return false;
+    /** {@code swap_duplicate}: increments the swap count. */
+    public void duplicate(@SlotNo int slot) {
+        if ((map[slot] & COUNT_MASK) == CONTINUED) {
+            continuations.addToValue(slot, 1);
+        } else {
+            setMapByte(slot, map[slot] + 1);
         }
-        // The count is in the low bits, so this leaves SWAP_HAS_CACHE unchanged.
-        setMapByte(slot, map[slot] + 1);
-        return true;
     }
 
     /** Decrements the swap count. Returns false, changing nothing, at 0. */
     public boolean decrementCount(@SlotNo int slot) {
-        if (count(slot) == 0) {
+        int count = count(slot);
+        if (count == 0) {
             return false;
         }
-        setMapByte(slot, map[slot] - 1);
+        if (count <= CONTINUED) {
+            setMapByte(slot, map[slot] - 1);
+        } else if (continuations.addToValue(slot, -1) == 0) {
+            continuations.removeKey(slot);
+        }
         return true;
     }
 
@@ -210,6 +224,9 @@ public final class SwapMap {
         setMapByte(slot, 0);
         setSlotCacheByte(slot, 0);
         data[slot] = 0;
+        if (freeListener != null) {
+            freeListener.slotFreed(slot);
+        }
     }
 
     /**
@@ -317,6 +334,11 @@ public final class SwapMap {
         out.put(data);
         out.put(cache);
         out.put(deviceStates);
+        for (int slot = 0; slot < map.length; slot++) {
+            if ((map[slot] & COUNT_MASK) == CONTINUED) {
+                out.putInt(continuations.get(slot));
+            }
+        }
     }
 
     /** Restores what {@link #save} has written, and recomputes the per-device counters. */
@@ -326,6 +348,14 @@ public final class SwapMap {
         in.get(data);
         in.get(cache);
         in.get(deviceStates);
+        if (continuations.notEmpty()) {
+            continuations.clear();
+        }
+        for (int slot = 0; slot < map.length; slot++) {
+            if ((map[slot] & COUNT_MASK) == CONTINUED) {
+                continuations.put(slot, in.getInt());
+            }
+        }
         countNonZero(map, usedCounts);
         countNonZero(inSlotCache, slotCacheCounts);
     }

@@ -105,9 +105,7 @@ class OverriddenPathTest {
                 FORGETS_MAP_COUNT,
                 Paths.REFERENCE.with(Fork.class, core -> new Fork(core) {
                     @Override
-                    protected boolean trySwapDuplicate(int slot) {
-                        return true;
-                    }
+                    protected void swapDuplicate(int slot) {}
                 }),
                 Paths.REFERENCE.with(Cow.class, core -> new Cow(core) {
                     @Override

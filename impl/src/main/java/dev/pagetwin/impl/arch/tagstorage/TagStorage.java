@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.tagstorage;
 
+import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
@@ -275,6 +276,10 @@ public class TagStorage {
         if (listener != null) {
             listener.blockReserved(block);
         }
+        FreeListener freeLists = frames.freeListener();
+        if (freeLists != null) {
+            freeLists.blockReserved(block);
+        }
     }
 
     /** {@code dcache_inval_poc}: discards a block's cached data, which could otherwise overwrite the new tags. */
@@ -344,6 +349,10 @@ public class TagStorage {
     protected final void reportReleased(@PfnNo int block) {
         if (listener != null) {
             listener.blockReleased(block);
+        }
+        FreeListener freeLists = frames.freeListener();
+        if (freeLists != null) {
+            freeLists.blockReleased(block);
         }
     }
 

@@ -100,10 +100,10 @@ public class Fork extends KernelPath {
         }
         if (swapped) {
             // The child's swap entry raises the slot's swap count. The fork fails if that is impossible.
-            boolean duplicated = !dupFails && trySwapDuplicate(k.swap.slot(pte));
-            if (!duplicated) {
+            if (dupFails) {
                 return abort(mm, child);
             }
+            swapDuplicate(k.swap.slot(pte));
             copySwap(mm, child, va, pte);
         } else if (PteCodec.isPresent(pte)) {
             copyPresent(mm, child, va, pte, PteCodec.pfn(pte));
@@ -142,9 +142,9 @@ public class Fork extends KernelPath {
         return ResultCode.failed(Errno.ENOMEM);
     }
 
-    /** {@code swap_duplicate} for the child. Returns false if the swap count cannot be raised. */
-    protected boolean trySwapDuplicate(@SlotNo int slot) {
-        return k.swap.duplicate(slot);
+    /** {@code swap_duplicate} for the child. */
+    protected void swapDuplicate(@SlotNo int slot) {
+        k.swap.duplicate(slot);
     }
 
     /** Copies a swap entry and clears its exclusive bit in parent and child. */

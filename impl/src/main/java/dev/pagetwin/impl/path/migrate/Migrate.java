@@ -264,18 +264,23 @@ public class Migrate extends KernelPath {
     /** Whether any {@code VM_MTE} VMA has a PTE or migration entry for the folio. */
     private boolean inTaggedVma(@PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
+        boolean isMapped = k.frames.folioMapcount(head) > 0;
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            if (!k.mms.alive(mm)) {
-                continue;
-            }
-            for (int i = 0; i < k.geometry.vas(); i++) {
-                @VpnNo int va = Ids.vpn(i);
+            @VpnNo int va = k.mms.alive(mm) ? nextCandidate(mm, 0, isMapped) : Ids.NO_VPN;
+            while (va != Ids.NO_VPN) {
                 if (refersToFolio(k.mms.pte(mm, va), head) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
+                va = nextCandidate(mm, va + 1, isMapped);
             }
         }
         return false;
+    }
+
+    /** An unmapped folio has only migration entries, which are few and quickly found. */
+    private @VpnNo int nextCandidate(int mm, int from, boolean isMapped) {
+        @VpnNo int last = k.mms.lastVa();
+        return isMapped ? k.mms.firstWithPage(mm, from, last) : k.mms.firstMigrating(mm, from, last);
     }
 
     /** Whether the PTE maps a page of the folio, or is a migration entry for such a page. */

@@ -175,9 +175,10 @@ public class Reclaim extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         @SlotNo int slot = k.frames.slot(pfn);
-        if (dupFails || !k.swap.duplicate(slot)) {
+        if (dupFails) {
             return ResultCode.failed(Errno.ENOMEM);
         }
+        k.swap.duplicate(slot);
         // Read PageAnonExclusive before saveAndShare clears it, because the swap entry must record it.
         boolean exclusive = k.frames.anonExclusive(pfn);
         Errno error = saveAndShare(mm, va, pte, pfn, slot, failingAllocations);

@@ -60,9 +60,7 @@ final class CoreBugs {
             mteBug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected boolean trySwapDuplicate(int slot) {
-                            return true;
-                        }
+                        protected void swapDuplicate(int slot) {}
                     }),
             // fork raises the swap count but does not copy the swap entry.
             mteBug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero")

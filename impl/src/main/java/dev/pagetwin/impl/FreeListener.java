@@ -1,0 +1,19 @@
+package dev.pagetwin.impl;
+
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+
+/**
+ * Keeps the free lists that the kernel lacks. It names each frame and slot that a step allocates, so it needs to hear
+ * only of what the kernel decides. The fast loops of {@code bulk} for swap-out and swap-in do not report.
+ */
+public interface FreeListener {
+    void frameFreed(@PfnNo int frame);
+
+    void slotFreed(@SlotNo int slot);
+
+    /** The block of tag storage that starts at this frame gets its first user. */
+    void blockReserved(@PfnNo int block);
+
+    void blockReleased(@PfnNo int block);
+}
