@@ -1,0 +1,151 @@
+package dev.pagetwin.impl.manager;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.spec.id.PfnNo;
+import java.util.function.IntPredicate;
+import org.apiguardian.api.API;
+
+/**
+ * The free lists from which an {@link AllocationPolicy} chooses. They have the frames that hold neither data nor tags,
+ * and that are not being emptied for tags or a device. The methods that take frames return the first, or -1.
+ */
+@API(status = API.Status.EXPERIMENTAL, since = "5.0")
+public final class FreeFrames {
+    /** A part of memory with free lists of its own. */
+    public enum Area {
+        ORDINARY,
+        CMA,
+        STORAGE
+    }
+
+    private final Config config;
+    private final AllocationPolicy policy;
+    private final KernelView view;
+    private final int cmaStart;
+    private final int cmaEnd;
+    private final Buddy ordinary;
+    private final Buddy cma;
+    private final Buddy storage;
+
+    /** For each frame, how many calls of {@link #withhold} keep it off the lists. */
+    private final byte[] holds;
+
+    FreeFrames(Config config, AllocationPolicy policy, KernelView view) {
+        this.config = config;
+        this.policy = policy;
+        this.view = view;
+        cmaStart = config.frames() - config.cmaFrames();
+        cmaEnd = policy.listsStorageAsCma() ? config.allFrames() : config.frames();
+        ordinary = Buddy.of(0, cmaStart);
+        cma = Buddy.of(cmaStart, cmaEnd);
+        storage = Buddy.of(cmaEnd, config.allFrames());
+        holds = new byte[config.allFrames()];
+    }
+
+    public Config config() {
+        return config;
+    }
+
+    /** How many frames are on the area's lists. */
+    public int count(Area area) {
+        return listsOf(area).freeCount();
+    }
+
+    /** Whether the frame is on a list. */
+    public boolean isFree(@PfnNo int frame) {
+        return listsWith(frame).isFree(frame);
+    }
+
+    public @PfnNo int take(Area area, int order) {
+        return Ids.pfn(listsOf(area).take(order));
+    }
+
+    /** Puts each free run back at the tail of its list, until {@code accepts} likes the first frame of one. */
+    public @PfnNo int take(Area area, int order, IntPredicate accepts) {
+        return Ids.pfn(listsOf(area).take(order, accepts));
+    }
+
+    /** Takes these very frames, if they are aligned and all free. */
+    public boolean takeAt(@PfnNo int first, int order) {
+        return listsWith(first).takeAt(first, order);
+    }
+
+    /** Takes ordinary memory or CMA. As {@code __rmqueue} does, tries CMA first if it has most of the free frames. */
+    public @PfnNo int takeOutsideStorage(int order) {
+        boolean cmaFirst = cma.freeCount() > ordinary.freeCount();
+        int frame = cmaFirst ? takeCmaOutsideStorage(order) : ordinary.take(order);
+        if (frame == Buddy.NONE) {
+            frame = cmaFirst ? ordinary.take(order) : takeCmaOutsideStorage(order);
+        }
+        return Ids.pfn(frame);
+    }
+
+    private int takeCmaOutsideStorage(int order) {
+        return cmaEnd == config.frames()
+                ? cma.take(order)
+                : cma.take(order, run -> run + (1 << order) <= config.frames());
+    }
+
+    public boolean isStorage(@PfnNo int frame) {
+        return frame >= config.frames();
+    }
+
+    /** The first frame of the block that holds this frame's tags, or in which it lies. Needs lent tag storage. */
+    public @PfnNo int blockOf(@PfnNo int frame) {
+        int offset = isStorage(frame) ? frame - config.frames() : frame / config.ratio();
+        return Ids.pfn(config.frames() + offset - offset % config.blockFrames());
+    }
+
+    public boolean holdsTags(@PfnNo int block) {
+        return view.blockUsers(block) > 0;
+    }
+
+    /** What the policy chooses, without reclaim. */
+    @PfnNo
+    int allocate(int order, boolean tagged) {
+        return policy.allocate(this, order, tagged);
+    }
+
+    /** Lists a frame that the kernel has freed, or that was taken and never passed to a step. */
+    void put(@PfnNo int frame) {
+        if (holds[frame] == 0) {
+            listsWith(frame).free(frame);
+            policy.freed(this, frame);
+        }
+    }
+
+    /** Keeps frames off the lists, now and once they are freed, as {@code MIGRATE_ISOLATE} does. */
+    void withhold(int first, int count) {
+        for (int frame = first; frame < first + count; frame++) {
+            if (holds[frame]++ == 0) {
+                takeAt(Ids.pfn(frame), /* order= */ 0);
+            }
+        }
+    }
+
+    /** Undoes one {@link #withhold}. */
+    void release(int first, int count) {
+        for (int frame = first; frame < first + count; frame++) {
+            holds[frame]--;
+            if (view.isFree(Ids.pfn(frame))) {
+                put(Ids.pfn(frame));
+            }
+        }
+    }
+
+    private Buddy listsOf(Area area) {
+        return switch (area) {
+            case ORDINARY -> ordinary;
+            case CMA -> cma;
+            case STORAGE -> storage;
+        };
+    }
+
+    private Buddy listsWith(@PfnNo int frame) {
+        if (frame < cmaStart) {
+            return ordinary;
+        }
+        return frame < cmaEnd ? cma : storage;
+    }
+}

@@ -1,0 +1,262 @@
+package dev.pagetwin.impl.manager;
+
+import static dev.pagetwin.impl.manager.Steps.must;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import dev.pagetwin.spec.memory.Memory.Reason;
+import dev.pagetwin.spec.memory.Memory.Refused;
+import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
+
+/** Gives a PTE its page: {@code handle_mm_fault}, and {@code try_to_unuse} for swapoff. */
+final class PageFaults {
+    /** Far more than a swap-in, a copy, and tag storage for both pages take. Only a bug gets there. */
+    private static final int MAX_FAULTS_OF_ACCESS = 32;
+
+    private final Parts parts;
+    private final Config config;
+    private final KernelView view;
+    private final Steps steps;
+    private final FreeFrames frames;
+    private final Migrator migrator;
+    private final Reclaimer reclaimer;
+    private final Evacuator evacuator;
+
+    PageFaults(Parts parts, Migrator migrator, Reclaimer reclaimer, Evacuator evacuator) {
+        this.parts = parts;
+        this.migrator = migrator;
+        this.reclaimer = reclaimer;
+        this.evacuator = evacuator;
+        config = parts.config;
+        view = parts.view;
+        steps = parts.steps;
+        frames = parts.frames;
+    }
+
+    static boolean allows(long pte, boolean write) {
+        return write ? PteCodec.permits(pte) : PteCodec.isValid(pte);
+    }
+
+    /** Faults until the PTE allows an access that the VMA allows, and returns that PTE. */
+    long resolve(int mm, @VpnNo int va, boolean write) {
+        for (int faults = 0; faults < MAX_FAULTS_OF_ACCESS; faults++) {
+            long pte = view.rawPte(mm, va);
+            if (allows(pte, write)) {
+                return pte;
+            } else if (pte == PteCodec.NONE) {
+                mapZeroed(mm, va, write);
+            } else if (PteCodec.isSwap(pte)) {
+                swapIn(mm, va);
+            } else if (PteCodec.isWaiting(pte)) {
+                findTagStorage(mm, va, PteCodec.pfn(pte));
+            } else if (PteCodec.prot(pte).writable()) {
+                must(steps.dirty(mm, va));
+            } else {
+                copyOnWrite(mm, va, PteCodec.pfn(pte));
+            }
+        }
+        throw new IllegalStateException("process " + mm + " faults on page " + va + " without end");
+    }
+
+    // ---- new pages
+
+    /** A write gets a large folio if one is free: nothing is reclaimed for it. */
+    private void mapZeroed(int mm, @VpnNo int va, boolean write) {
+        boolean tagged = view.vmaMte(mm, va);
+        int order = config.folioOrder();
+        @VpnNo int first = Ids.vpn(va & -(1 << order));
+        boolean mayBeLarge = order > 0 && write && isEmptyInOneVma(mm, first, 1 << order);
+        @PfnNo int head = mayBeLarge ? frames.allocate(order, tagged) : Ids.NO_PFN;
+        if (head == Ids.NO_PFN) {
+            @PfnNo int frame = allocateOrRefuse(tagged, /* keep= */ Ids.NO_PFN);
+            must(steps.fault(mm, va, write, frame));
+            mappedNew(mm, va, frame, /* pages= */ 1);
+        } else {
+            must(steps.largeFault(mm, first, order, head));
+            mappedNew(mm, first, head, 1 << order);
+            parts.count(VmEvent.LARGE_FOLIO, 1);
+        }
+    }
+
+    private boolean isEmptyInOneVma(int mm, @VpnNo int first, int pages) {
+        return first + pages <= config.pages()
+                && view.firstPopulated(mm, first, first + pages - 1) == Ids.NO_VPN
+                && view.vmaRunLength(mm, first, pages) == pages;
+    }
+
+    private void mappedNew(int mm, @VpnNo int va, @PfnNo int head, int pages) {
+        for (int i = 0; i < pages; i++) {
+            parts.rmap.add(Ids.pfn(head + i), mm, Ids.vpn(va + i));
+        }
+        parts.count(view.vmaMte(mm, va) ? VmEvent.TAGGED_ALLOCATION : VmEvent.UNTAGGED_ALLOCATION, pages);
+    }
+
+    private void copyOnWrite(int mm, @VpnNo int va, @PfnNo int shared) {
+        if (steps.cowReuse(mm, va) == ResultCode.OK) {
+            return;
+        }
+        boolean wasLarge = view.order(shared) > 0;
+        @PfnNo int copy = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ shared);
+        if (wasLarge && view.order(shared) == 0) {
+            // Reclaim has split the folio, so the next fault may reuse the page.
+            frames.put(copy);
+            return;
+        }
+        must(steps.cowCopy(mm, va, copy));
+        parts.bytes.copy(copy, shared);
+        must(steps.cowMap(mm));
+        mappedNew(mm, va, copy, /* pages= */ 1);
+    }
+
+    private @PfnNo int allocateOrRefuse(boolean tagged, @PfnNo int keep) {
+        @PfnNo int frame = frames.allocate(/* order= */ 0, tagged);
+        if (frame == Ids.NO_PFN) {
+            frame = reclaimer.reclaimFor(() -> frames.allocate(/* order= */ 0, tagged), keep);
+        }
+        if (frame == Ids.NO_PFN) {
+            throw new Refused(Reason.NO_MEMORY, "no frame is free, and none can be swapped out");
+        }
+        return frame;
+    }
+
+    // ---- swap
+
+    private void swapIn(int mm, @VpnNo int va) {
+        @SlotNo int slot = view.pteSlot(mm, va);
+        @PfnNo int frame = view.cachedAt(slot);
+        if (frame == Ids.NO_PFN) {
+            frame = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN);
+            must(steps.swapLookup(mm, va));
+            must(steps.swapRead(mm, frame, /* bypass= */ view.swapCount(slot) == 1));
+            readSlot(slot, frame);
+            must(steps.swapMap(mm));
+            mappedNew(mm, va, frame, /* pages= */ 1);
+        } else {
+            must(steps.swapLookup(mm, va));
+            must(steps.swapMap(mm));
+            parts.rmap.add(frame, mm, va);
+        }
+        freeSlotIfUnused(slot);
+    }
+
+    private void readSlot(@SlotNo int slot, @PfnNo int frame) {
+        parts.bytes.read(slot, frame);
+        parts.count(VmEvent.SWAP_IN, 1);
+    }
+
+    /** The step is rejected while another slot of a large folio is in use. That slot's turn frees them all. */
+    private void freeSlotIfUnused(@SlotNo int slot) {
+        if (view.cachedAt(slot) != Ids.NO_PFN && view.swapCount(slot) == 0) {
+            steps.freeSwap(view.cachedAt(slot));
+        }
+    }
+
+    void swapoff() {
+        must(steps.swapoff());
+        try {
+            for (int mm = 0; mm < config.processes(); mm++) {
+                unuseAll(mm);
+            }
+        } catch (Refused noMemory) {
+            steps.swapoffInterrupt();
+            throw noMemory;
+        }
+        for (int slot = 0; slot < config.slots(); slot++) {
+            freeSlotIfUnused(Ids.slot(slot));
+        }
+        must(steps.swapoffFinish());
+    }
+
+    private void unuseAll(int mm) {
+        int last = config.pages() - 1;
+        for (@VpnNo int va = view.firstSwapped(mm, 0, last); va != Ids.NO_VPN; va = view.firstSwapped(mm, va, last)) {
+            @SlotNo int slot = view.pteSlot(mm, va);
+            if (view.cachedAt(slot) == Ids.NO_PFN) {
+                @PfnNo int frame = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN);
+                must(steps.readahead(slot, frame));
+                readSlot(slot, frame);
+            }
+            must(steps.unuse(mm, va));
+            parts.rmap.add(view.cachedAt(slot), mm, va);
+            freeSlotIfUnused(slot);
+        }
+    }
+
+    // ---- tag storage
+
+    /** Takes back the blocks for a tagged page's folio. If that cannot be done, the page moves instead. */
+    private void findTagStorage(int mm, @VpnNo int va, @PfnNo int frame) {
+        if (!view.hasReservedTagStorage(frame)) {
+            parts.count(VmEvent.STORAGE_FAULT, 1);
+            if (!reserveBlocks(mm, va, frame)) {
+                relocate(frame);
+                return;
+            }
+        }
+        must(steps.storageMap(mm, va));
+    }
+
+    private boolean reserveBlocks(int mm, @VpnNo int va, @PfnNo int frame) {
+        @PfnNo int head = view.head(frame);
+        @PfnNo int tail = Ids.pfn(head + (1 << view.order(head)) - 1);
+        if (frames.isStorage(tail)) {
+            return false;
+        }
+        int first = frames.blockOf(head);
+        int count = frames.blockOf(tail) + config.blockFrames() - first;
+        if (isBusy(first, count)) {
+            return false;
+        }
+        frames.withhold(first, count);
+        boolean areEmpty = evacuator.empty(first, count, /* keep= */ frame, VmEvent.MIGRATION_FOR_TAGS);
+        if (areEmpty) {
+            must(steps.storageReserve(mm, va));
+            while (view.calls().is(mm, CallKind.RESERVING)) {
+                must(steps.storageClaim(mm));
+            }
+        }
+        frames.release(first, count);
+        return areEmpty;
+    }
+
+    private boolean isBusy(int firstOfBlocks, int count) {
+        boolean isBusy = evacuator.anyPinned(firstOfBlocks, count);
+        if (isBusy) {
+            parts.count(VmEvent.BUSY_BLOCK, 1);
+        }
+        return isBusy;
+    }
+
+    /** Splits the page's folio, or else moves the page to a frame whose block can be emptied. */
+    private void relocate(@PfnNo int frame) {
+        if (view.pincount(frame) > 0) {
+            throw new Refused(Reason.NO_MEMORY, "the page is pinned where it cannot have tags");
+        }
+        boolean hasChanged = view.order(frame) > 0
+                ? migrator.split(view.head(frame))
+                : migrator.migrate(frame, allocateOutsideBusyBlocks(frame), VmEvent.MIGRATION_FOR_TAGS);
+        if (!hasChanged) {
+            throw new Refused(Reason.NO_MEMORY, "the design cannot save the tags of a page that must move");
+        }
+    }
+
+    private @PfnNo int allocateOutsideBusyBlocks(@PfnNo int keep) {
+        IntArrayList passedOver = new IntArrayList(0);
+        try {
+            @PfnNo int frame = allocateOrRefuse(/* tagged= */ true, keep);
+            while (isBusy(frames.blockOf(frame), config.blockFrames())) {
+                passedOver.add(frame);
+                frame = allocateOrRefuse(/* tagged= */ true, keep);
+            }
+            return frame;
+        } finally {
+            passedOver.forEach(frame -> frames.put(Ids.pfn(frame)));
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package dev.pagetwin.impl.manager;
+
+import static dev.pagetwin.impl.manager.Steps.must;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.manager.ReverseMap.Mapping;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.function.IntSupplier;
+
+/** Frees frames: by the clock algorithm under pressure, and for {@code MADV_PAGEOUT}. */
+final class Reclaimer {
+    /** The first turn of the hand may only clear reference bits, and the second may only split folios. */
+    private static final int TURNS = 3;
+
+    private final Parts parts;
+    private final KernelView view;
+    private final Steps steps;
+    private final Migrator migrator;
+    private int hand;
+
+    Reclaimer(Parts parts, Migrator migrator) {
+        this.parts = parts;
+        this.migrator = migrator;
+        view = parts.view;
+        steps = parts.steps;
+    }
+
+    /**
+     * Reclaims until {@code take} gets a frame. Returns that frame, or -1.
+     *
+     * @param keep a page that must stay where it is, though its folio may be split; or -1
+     */
+    @PfnNo
+    int reclaimFor(IntSupplier take, @PfnNo int keep) {
+        parts.count(VmEvent.ALLOCATION_STALL, 1);
+        int frames = parts.referenced.length;
+        for (int left = TURNS * frames; left > 0; left--) {
+            @PfnNo int frame = Ids.pfn(hand);
+            hand = hand + 1 == frames ? 0 : hand + 1;
+            boolean isCandidate = !view.isFree(frame) && view.head(frame) == frame && view.pincount(frame) == 0;
+            if (isCandidate && !testAndClearReferenced(frame) && shrink(frame, keep)) {
+                int taken = take.getAsInt();
+                if (taken != Ids.NO_PFN) {
+                    return Ids.pfn(taken);
+                }
+            }
+        }
+        return Ids.NO_PFN;
+    }
+
+    private boolean testAndClearReferenced(@PfnNo int head) {
+        boolean wasReferenced = false;
+        for (int frame = head; frame < head + (1 << view.order(head)); frame++) {
+            wasReferenced |= parts.referenced[frame];
+            parts.referenced[frame] = false;
+        }
+        return wasReferenced;
+    }
+
+    /** Swaps the folio out, or splits it if only a part can go. Returns whether that may have freed a frame. */
+    private boolean shrink(@PfnNo int head, @PfnNo int keep) {
+        boolean isKept = keep != Ids.NO_PFN && view.head(keep) == head;
+        if (view.order(head) == 0) {
+            return !isKept && swapOut(head);
+        }
+        if (isPartlyMapped(head)) {
+            return migrator.split(head);
+        }
+        if (!isKept && swapOut(head)) {
+            return true;
+        }
+        // Single pages may still find slots.
+        return hasFreeSlot() && migrator.split(head);
+    }
+
+    private boolean isPartlyMapped(@PfnNo int head) {
+        for (int i = 0; i < 1 << view.order(head); i++) {
+            if (view.mapcount(Ids.pfn(head + i)) == 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Swaps out what it can of a range. A large folio goes whole if all of it lies there, and is split otherwise. */
+    void pageOut(int mm, int first, int last) {
+        if (!isSwapOn()) {
+            return;
+        }
+        for (@VpnNo int va = view.firstPopulated(mm, first, last);
+                va != Ids.NO_VPN;
+                va = view.firstPopulated(mm, va + 1, last)) {
+            long pte = view.rawPte(mm, va);
+            @PfnNo int frame = PteCodec.pfn(pte);
+            if (PteCodec.isPresent(pte) && view.pincount(frame) == 0) {
+                boolean hasLeft = mapsWholeFolio(mm, va, last) && swapOut(frame);
+                if (!hasLeft && view.order(frame) > 0 && hasFreeSlot() && migrator.split(view.head(frame))) {
+                    swapOut(frame);
+                }
+            }
+        }
+    }
+
+    private boolean mapsWholeFolio(int mm, @VpnNo int va, int last) {
+        @PfnNo int head = view.head(PteCodec.pfn(view.rawPte(mm, va)));
+        int pages = 1 << view.order(head);
+        for (int i = 0; i < pages; i++) {
+            long pte = va + i <= last ? view.rawPte(mm, Ids.vpn(va + i)) : PteCodec.NONE;
+            if (!PteCodec.isPresent(pte) || PteCodec.pfn(pte) != head + i) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean isSwapOn() {
+        return view.deviceState(0) == SwapDeviceState.ON;
+    }
+
+    private boolean hasFreeSlot() {
+        return isSwapOn() && parts.slots.freeCount() > 0;
+    }
+
+    /** Frees the folio, unless swap has no room for it or the design cannot save its tags. */
+    private boolean swapOut(@PfnNo int head) {
+        if (!isSwapOn() || !isolate(head)) {
+            return false;
+        }
+        for (Mapping mapping : parts.rmap.mappingsOf(head)) {
+            if (!Steps.succeeds(steps.reclaimUnmap(mapping.mm(), mapping.va()))) {
+                must(steps.reclaimPutback(head));
+                return false;
+            }
+        }
+        int pages = 1 << view.order(head);
+        if (view.dirty(head)) {
+            if (!Steps.succeeds(steps.writeback(head))) {
+                return false;
+            }
+            @SlotNo int slot = view.folioSlot(head);
+            for (int i = 0; i < pages; i++) {
+                parts.bytes.write(Ids.slot(slot + i), Ids.pfn(head + i));
+            }
+        }
+        must(steps.drop(head));
+        parts.count(VmEvent.SWAP_OUT, pages);
+        return true;
+    }
+
+    /** Locks the folio for reclaim, in the swap cache. */
+    private boolean isolate(@PfnNo int head) {
+        if (view.folioSlot(head) != Ids.NO_SLOT) {
+            must(steps.reclaimIsolate(head));
+            return true;
+        }
+        int slot = parts.slots.take(view.order(head));
+        if (slot != Buddy.NONE) {
+            must(steps.addToSwap(head, Ids.slot(slot)));
+        }
+        return slot != Buddy.NONE;
+    }
+}

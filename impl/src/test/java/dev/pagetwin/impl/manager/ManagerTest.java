@@ -1,0 +1,253 @@
+package dev.pagetwin.impl.manager;
+
+import static dev.pagetwin.spec.id.Prot.RW;
+import static dev.pagetwin.spec.memory.Memory.pointer;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.impl.Tuning.Claim;
+import dev.pagetwin.impl.arch.mte.MteSlab;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.manager.Manager.StorageUse;
+import dev.pagetwin.spec.memory.Memory;
+import dev.pagetwin.spec.memory.Memory.Reason;
+import dev.pagetwin.spec.memory.Memory.Refused;
+import org.junit.jupiter.api.Test;
+
+/** What the manager does beyond {@link Memory}, whose contract {@code checker/jqwik} tests. */
+class ManagerTest {
+    private static final Config LENDING = Config.ofFrames(64).withLentTagStorage(8, 1);
+
+    private static int tagOf(int page) {
+        return 1 + page % 15;
+    }
+
+    private static void fill(Memory memory, int first, int pages, boolean tagged) {
+        memory.mmap(0, first, pages, RW, tagged);
+        for (int page = first; page < first + pages; page++) {
+            memory.stg(0, pointer(page, 0, tagOf(page)));
+            memory.store(0, pointer(page, 0, tagOf(page)), (byte) (page + 1));
+        }
+    }
+
+    private static void assertFilled(Memory memory, int pid, int first, int pages) {
+        for (int page = first; page < first + pages; page++) {
+            assertThat(memory.load(pid, pointer(page, 0, tagOf(page)))).isEqualTo((byte) (page + 1));
+        }
+    }
+
+    private static void assertRefused(Reason reason, Runnable call) {
+        assertThatThrownBy(call::run)
+                .isInstanceOfSatisfying(
+                        Refused.class, refused -> assertThat(refused.reason()).isEqualTo(reason));
+    }
+
+    @Test
+    void aThousandForksShareASwappedPage() {
+        Manager manager = new Manager(Config.ofFrames(4).withProcesses(1001, 4));
+        fill(manager, 0, 1, /* tagged= */ true);
+        manager.pageOut(0, 0, 1);
+        for (int child = 1; child <= 1000; child++) {
+            manager.fork(0, child);
+        }
+        assertThat(manager.count(VmEvent.SWAP_IN)).isZero();
+        for (int child = 1; child <= 1000; child++) {
+            assertFilled(manager, child, 0, 1);
+            if (child % 100 == 0) {
+                manager.pageOut(child, 0, 1);
+            }
+        }
+        for (int child = 1; child <= 1000; child++) {
+            manager.exit(child);
+        }
+        assertFilled(manager, 0, 0, 1);
+        manager.munmap(0, 0, 1);
+        assertThat(manager.inUse()).hasValue(0);
+    }
+
+    @Test
+    void aPageCostsItsBytesOnlyOnceItIsWritten() {
+        Manager manager = new Manager(Config.ofFrames(64).withLargeFolios(4, 16));
+        manager.mmap(0, 0, 64, RW, /* tagged= */ false);
+        manager.load(0, pointer(40, 0, 0));
+        assertThat(manager.bytesOfPages()).isZero();
+
+        manager.store(0, pointer(3, 0, 0), (byte) 1);
+        manager.fork(0, 1);
+        manager.pageOut(0, 0, 16);
+        assertThat(manager.bytesOfPages()).isEqualTo(Memory.PAGE);
+
+        manager.store(1, pointer(3, 1, 0), (byte) 2);
+        assertThat(manager.bytesOfPages()).isEqualTo(2 * Memory.PAGE);
+
+        manager.exit(1);
+        manager.munmap(0, 0, 64);
+        assertThat(manager.bytesOfPages()).isZero();
+    }
+
+    @Test
+    void aSharedPageIsReclaimedAfterEachProcessHasMovedIt() {
+        Manager manager = new Manager(Config.ofFrames(8));
+        fill(manager, 0, 1, /* tagged= */ true);
+        manager.fork(0, 1);
+        manager.fork(0, 2);
+        manager.mremap(1, 0, 1, 5, 1);
+        manager.mremap(2, 0, 1, 7, 1);
+        manager.mremap(2, 7, 1, 9, 1);
+        manager.pageOut(0, 0, 1);
+
+        assertThat(manager.count(VmEvent.SWAP_OUT)).isOne();
+        assertThat(manager.load(2, pointer(9, 0, tagOf(0)))).isEqualTo((byte) 1);
+    }
+
+    @Test
+    void reclaimSparesThePagesThatAreInUse() {
+        Manager manager = new Manager(Config.ofFrames(32).withSwap(256).withProcesses(1, 256));
+        fill(manager, 0, 40, /* tagged= */ true);
+        assertFilled(manager, 0, 0, 4);
+        long swapIns = manager.count(VmEvent.SWAP_IN);
+        for (int page = 40; page < 256; page++) {
+            fill(manager, page, 1, /* tagged= */ true);
+            assertFilled(manager, 0, 0, 4);
+        }
+        // When all pages are in use, the clock takes any.
+        assertThat(manager.count(VmEvent.SWAP_IN) - swapIns).isLessThan(32);
+        assertFilled(manager, 0, 0, 256);
+    }
+
+    @Test
+    void lentTagStorageIsWonBackByMigration() {
+        Manager manager = new Manager(LENDING);
+        fill(manager, 0, 8, /* tagged= */ false);
+        assertThat(manager.storageUse()).isEqualTo(new StorageUse(8, 0, 0, 0));
+
+        fill(manager, 8, 16, /* tagged= */ true);
+
+        assertThat(manager.storageUse().tags()).isGreaterThanOrEqualTo(2);
+        assertThat(manager.count(VmEvent.MIGRATION_FOR_TAGS))
+                .isEqualTo(manager.storageUse().tags());
+        assertFilled(manager, 0, 0, 24);
+    }
+
+    @Test
+    void aTaggedPageAvoidsABlockThatHoldsAPinnedPage() {
+        Manager manager = new Manager(LENDING);
+        fill(manager, 0, 8, /* tagged= */ false);
+        for (int page = 0; page < 7; page++) {
+            manager.pin(0, page, /* longTerm= */ false);
+        }
+        fill(manager, 8, 4, /* tagged= */ true);
+
+        assertThat(manager.count(VmEvent.BUSY_BLOCK)).isPositive();
+        assertThat(manager.storageUse()).isEqualTo(new StorageUse(7, 1, 0, 0));
+        assertFilled(manager, 0, 0, 12);
+    }
+
+    @Test
+    void aPinnedPageInTagStorageCannotGetTags() {
+        Manager manager = new Manager(LENDING);
+        fill(manager, 0, 1, /* tagged= */ false);
+        manager.pin(0, 0, /* longTerm= */ false);
+        manager.mprotect(0, 0, 1, RW, /* tagged= */ true);
+
+        assertRefused(Reason.NO_MEMORY, () -> manager.load(0, pointer(0, 0, 0)));
+        assertRefused(Reason.INVALID, () -> manager.fork(0, 1));
+        manager.unpin(0, 0);
+        manager.fork(0, 1);
+        assertThat(manager.load(1, pointer(0, 0, 0))).isEqualTo((byte) 1);
+    }
+
+    @Test
+    void aLongTermPinMovesItsPageToOrdinaryMemory() {
+        Manager manager = new Manager(LENDING.withCma(16));
+        fill(manager, 0, 1, /* tagged= */ false);
+        manager.pin(0, 0, /* longTerm= */ true);
+
+        assertThat(manager.count(VmEvent.MIGRATION_FOR_PIN)).isOne();
+        assertThat(manager.storageUse().data()).isZero();
+        assertRefused(Reason.INVALID, () -> manager.pin(0, 0, /* longTerm= */ false));
+        assertRefused(Reason.INVALID, () -> manager.unpin(0, 1));
+        assertFilled(manager, 0, 0, 1);
+    }
+
+    @Test
+    void aDeviceGetsCmaThatPagesWereUsing() {
+        Manager manager = new Manager(Config.ofFrames(64).withCma(32).withLargeFolios(2, 4));
+        fill(manager, 0, 64, /* tagged= */ true);
+
+        assertThat(manager.cmaAlloc(16)).isEqualTo(32);
+        assertThat(manager.cmaAlloc(16)).isEqualTo(48);
+        assertRefused(Reason.NO_MEMORY, () -> manager.cmaAlloc(1));
+        assertRefused(Reason.INVALID, () -> manager.cmaAlloc(33));
+        assertRefused(Reason.INVALID, () -> manager.cmaRelease(33));
+        assertFilled(manager, 0, 0, 64);
+
+        manager.cmaRelease(32);
+        manager.munmap(0, 0, 64);
+        assertThat(manager.inUse()).hasValue(16);
+    }
+
+    @Test
+    void aPinKeepsADeviceOutOfCma() {
+        Manager manager = new Manager(Config.ofFrames(8).withCma(8));
+        fill(manager, 0, 1, /* tagged= */ false);
+        manager.pin(0, 0, /* longTerm= */ false);
+
+        assertThat(manager.cmaAlloc(4)).isEqualTo(4);
+        assertRefused(Reason.NO_MEMORY, () -> manager.cmaAlloc(4));
+    }
+
+    @Test
+    void aPolicyMayWithholdAllStorageWhileAMappingIsTagged() {
+        Manager manager = new Manager(LENDING, new MteSlab(), new AllocationPolicy() {
+            @Override
+            public int allocate(FreeFrames free, int order, boolean tagged) {
+                return STORAGE_FIRST.allocate(free, order, tagged);
+            }
+
+            @Override
+            public Claim claim() {
+                return Claim.WHEN_TAGGED;
+            }
+        });
+        fill(manager, 0, 8, /* tagged= */ false);
+        fill(manager, 8, 1, /* tagged= */ true);
+        assertThat(manager.storageUse()).isEqualTo(new StorageUse(0, 1, 7, 0));
+
+        manager.munmap(0, 8, 1);
+        assertThat(manager.storageUse()).isEqualTo(new StorageUse(0, 0, 0, 8));
+        assertFilled(manager, 0, 0, 8);
+    }
+
+    @Test
+    void aPageStaysInMemoryIfTheDesignCannotSaveItsTags() {
+        Manager manager = new Manager(Config.ofFrames(8).withLargeFolios(2, 4), new MteSwapTags() {
+            @Override
+            public boolean prepareToSwap(int pfn, int slot) {
+                return false;
+            }
+        });
+        fill(manager, 0, 8, /* tagged= */ true);
+        manager.pageOut(0, 0, 8);
+
+        assertRefused(Reason.NO_MEMORY, () -> fill(manager, 8, 1, /* tagged= */ true));
+        assertFilled(manager, 0, 0, 8);
+        manager.swapoff();
+        manager.munmap(0, 0, 9);
+        assertThat(manager.inUse()).hasValue(0);
+    }
+
+    @Test
+    void aBadMachineIsRefusedWithItsRange() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Config.ofFrames(1))
+                .withMessage("frames is 1, expected 2 to 16777216");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Config.ofFrames(8).withLargeFolios(4, 16))
+                .withMessage("folioOrder is 4, expected 0 to 3");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Config.ofFrames(8).withProcesses(1024, 1 << 20))
+                .withMessage("pages, with 1024 processes, is 1048576, expected 1 to 262144");
+    }
+}
