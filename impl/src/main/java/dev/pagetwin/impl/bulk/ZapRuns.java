@@ -24,7 +24,7 @@ final class ZapRuns extends PteRuns {
     /** Whether the hook for zapping a PTE does nothing. */
     private final boolean zapHookIsNoOp;
 
-    /** Whether freeing a page only clears its tag flags: the hook does no more, and there is no block to release. */
+    /** Whether the hook for freeing a page only clears its tag flags. */
     private final boolean freeClearsFlags;
 
     /** Whether the kernel has a shmem file, whose pages the fast loop must leave alone. */
@@ -35,7 +35,7 @@ final class ZapRuns extends PteRuns {
         // offsets() is the size of the file in pages.
         hasFile = k.geometry.offsets() > 0;
         zapHookIsNoOp = guarantees.contains(Guarantee.ZAP_IDLE);
-        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS) && !k.storage.isDynamic();
+        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
     /**
@@ -52,7 +52,7 @@ final class ZapRuns extends PteRuns {
         boolean swapped = PteCodec.isSwap(firstPte);
         // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
         boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.noPinsOrMigrations();
-        boolean freesPages = freeClearsFlags && frames.freeListener() == null;
+        boolean freesPages = freeClearsFlags && !k.storage.isDynamic() && frames.freeListener() == null;
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isPresentNonContpte(ptes[at + i])) {
@@ -173,6 +173,7 @@ final class ZapRuns extends PteRuns {
     /** Frees an order-0 page that nobody uses any more. */
     void free(@PfnNo int pfn) {
         if (freeClearsFlags) {
+            k.storage.free(pfn, /* pages= */ 1);
             frames.clearTagFlags(pfn);
             frames.release(pfn);
         } else {

@@ -6,7 +6,6 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.spec.id.PfnNo;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -32,7 +31,7 @@ final class TagStorageFrames {
     private final byte[] reserved;
 
     /** With dynamic tag storage, which frames store the tags of which data pages. Otherwise empty. */
-    private final List<TagRegion> regions;
+    private final TagRegion[] regions;
 
     /** Whether all tag storage was set aside for tags at boot, so that no page needs a reservation. */
     private boolean carvedOut;
@@ -41,8 +40,8 @@ final class TagStorageFrames {
         this.structPages = structPages;
         this.tags = tags;
         granules = geometry.granules();
-        regions = geometry.regions();
-        reserved = new byte[regions.isEmpty() ? 0 : geometry.frames()];
+        regions = geometry.regions().toArray(new TagRegion[0]);
+        reserved = new byte[regions.length == 0 ? 0 : geometry.frames()];
     }
 
     boolean isReserved(@PfnNo int pfn) {

@@ -25,6 +25,9 @@ public final class BlockLayout {
     /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
     private final @PfnNo int[] blockOfFrame;
 
+    /** The block of each data page, which spares single pages the divisions. {@link Ids#NO_PFN} under a variant. */
+    private final @PfnNo int[] blockOfPage;
+
     /** A test of one block that holds tags of a range of pages. */
     public interface BlockTest {
         /** Whether the block passes. {@code pagesInBlock} pages of the range have their tags in it. */
@@ -44,14 +47,20 @@ public final class BlockLayout {
         int frameCount = regions.length == 0 ? 0 : geometry.frames();
         regionOfFrame = new int[frameCount];
         blockOfFrame = new @PfnNo int[frameCount];
+        blockOfPage = new @PfnNo int[frameCount];
         for (int i = 0; i < frameCount; i++) {
+            blockOfPage[i] = Ids.NO_PFN;
             regionOfFrame[i] = NO_REGION;
             blockOfFrame[i] = Ids.NO_PFN;
         }
         for (int regionIndex = 0; regionIndex < regions.length; regionIndex++) {
             TagRegion region = regions[regionIndex];
-            for (int i = 0; i < region.memPages(); i++) {
-                regionOfFrame[region.memStart() + i] = regionIndex;
+            BlockRange blocks = blockRanges[regionIndex];
+            for (int page = region.memStart(); page < region.memStart() + region.memPages(); page++) {
+                regionOfFrame[page] = regionIndex;
+                if (blocks.getClass() == BlockRange.class && blocks.fits(page, /* pages= */ 1)) {
+                    blockOfPage[page] = Ids.pfn(blocks.start(blocks.first(page)));
+                }
             }
             for (int i = 0; i < region.tagPages(); i++) {
                 int frame = region.tagStart() + i;
@@ -71,6 +80,12 @@ public final class BlockLayout {
     @PfnNo
     int blockAround(@PfnNo int frame) {
         return blockOfFrame[frame];
+    }
+
+    /** The one block of a single page, or {@link Ids#NO_PFN} if only {@link #allBlocksPass} can tell. */
+    @PfnNo
+    int soleBlock(@PfnNo int pfn, int pages) {
+        return pages == 1 ? blockOfPage[pfn] : Ids.NO_PFN;
     }
 
     /** Whether the frame exists and lies in this block. */

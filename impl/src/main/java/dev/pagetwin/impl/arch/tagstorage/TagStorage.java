@@ -202,15 +202,24 @@ public class TagStorage {
     /** {@code reserve_tag_storage} for a new folio, if possible without blocking. */
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
-        if (isDynamic() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
-            layout.forEachBlock(head, pages, this::addUsers);
-            setReserved(head, pages);
+        if (!isDynamic() || policy == Claim.ALWAYS || !canReserveNow(head, pages)) {
+            return;
         }
+        @PfnNo int block = layout.soleBlock(head, pages);
+        if (block == Ids.NO_PFN) {
+            layout.forEachBlock(head, pages, this::addUsers);
+        } else {
+            addUsers(block, pages);
+        }
+        setReserved(head, pages);
     }
 
     /** Whether each block of these pages holds tags already, or is free and not being reserved. */
     public boolean canReserveNow(@PfnNo int head, int pages) {
-        return allBlocksPass(head, pages, (block, pagesInBlock) -> canAddUsersNow(block));
+        @PfnNo int sole = layout.soleBlock(head, pages);
+        return sole == Ids.NO_PFN
+                ? allBlocksPass(head, pages, (block, pagesInBlock) -> canAddUsersNow(block))
+                : canAddUsersNow(sole);
     }
 
     /** Whether the block holds tags already, or is free and not being reserved. */
@@ -310,7 +319,12 @@ public class TagStorage {
             for (int i = 0; i < pages; i++) {
                 invalidateTags(Ids.pfn(head + i));
             }
-            layout.forEachBlock(head, pages, this::removeUsers);
+            @PfnNo int block = layout.soleBlock(head, pages);
+            if (block == Ids.NO_PFN) {
+                layout.forEachBlock(head, pages, this::removeUsers);
+            } else {
+                removeUsers(block, pages);
+            }
         }
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), false);
@@ -385,12 +399,12 @@ public class TagStorage {
 
     /** Whether the page's tags are parked, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
-        return isDynamic() && parkedTagsByPfn.containsKey(pfn);
+        return parkedTagsByPfn.notEmpty() && parkedTagsByPfn.containsKey(pfn);
     }
 
     /** The parked tags of the page, or null. */
     public byte @Nullable [] parkedTags(@PfnNo int pfn) {
-        return isDynamic() ? parkedTagsByPfn.get(pfn) : null;
+        return parkedTagsByPfn.isEmpty() ? null : parkedTagsByPfn.get(pfn);
     }
 
     /** {@code mte_save_tags_by_pfn}: parks tags until the page gets tag storage or is freed. Must not sleep or fail. */
@@ -400,7 +414,9 @@ public class TagStorage {
 
     /** Frees the parked tags of a page that is being freed. */
     protected void freeParkedTags(@PfnNo int pfn) {
-        parkedTagsByPfn.remove(pfn);
+        if (parkedTagsByPfn.notEmpty()) {
+            parkedTagsByPfn.remove(pfn);
+        }
     }
 
     /** Restores the parked tags of a page that now has tag storage. */

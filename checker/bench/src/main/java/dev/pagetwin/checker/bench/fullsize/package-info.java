@@ -1,2 +1,0 @@
-/** Times the reference implementation beside plain collections, for processes of real sizes. */
-package dev.pagetwin.checker.bench.fullsize;
