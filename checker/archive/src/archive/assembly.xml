@@ -63,6 +63,7 @@
         <include>.github/*.md</include>
         <include>checker/**/*.md</include>
         <include>checker/bench/**/*.tsv</include>
+        <include>checker/bench/*.c</include>
         <include>checker/bench/peers/*.tla</include>
         <include>checker/docs/**</include>
         <include>checker/example/*.steps</include>

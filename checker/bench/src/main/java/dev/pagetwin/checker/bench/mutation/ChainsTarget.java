@@ -4,6 +4,7 @@ import dev.pagetwin.checker.jqwik.ImplementationChains;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.manager.Manager;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitrary;
@@ -25,6 +26,11 @@ final class ChainsTarget implements MutationTarget {
     @Override
     public String packageName() {
         return Kernel.class.getPackageName();
+    }
+
+    @Override
+    public boolean includes(String className) {
+        return !className.startsWith(Manager.class.getPackageName());
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.manager.Manager;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -31,6 +32,11 @@ final class ImplTarget implements MutationTarget {
     @Override
     public String packageName() {
         return Kernel.class.getPackageName();
+    }
+
+    @Override
+    public boolean includes(String className) {
+        return !className.startsWith(Manager.class.getPackageName());
     }
 
     @Override

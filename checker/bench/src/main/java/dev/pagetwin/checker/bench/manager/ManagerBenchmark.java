@@ -1,0 +1,144 @@
+package dev.pagetwin.checker.bench.manager;
+
+import static dev.pagetwin.checker.bench.manager.TimedProcess.nanosOf;
+import static dev.pagetwin.checker.bench.manager.TimedProcess.text;
+import static dev.pagetwin.spec.memory.Memory.PAGE;
+
+import dev.pagetwin.checker.bench.manager.TimedProcess.Call;
+import dev.pagetwin.checker.bench.manager.TimedProcess.Machine;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/** The program of {@code manager.sh}, which has the method. */
+public final class ManagerBenchmark {
+    private static final int PAGES_PER_MIB = 256;
+    private static final int WARM_UP_ROUNDS = 2;
+    private static final int ROUNDS = 7;
+
+    private final String linuxProgram;
+    private final int pages;
+    private final int largePages;
+    private final byte[] source;
+    private final byte[] target;
+
+    /** Nanoseconds for a page. */
+    private record Peers(double fork, double munmap, double zeroing, double copying) {
+        double of(Call call) {
+            return switch (call) {
+                case FORK -> fork;
+                case MUNMAP -> munmap;
+                case FAULT_IN -> zeroing;
+                case COPY_ON_WRITE, SWAP_OUT, SWAP_IN, MIGRATION -> copying;
+            };
+        }
+
+        static String nameOf(Call call) {
+            return switch (call) {
+                case FORK, MUNMAP -> "Linux";
+                case FAULT_IN -> "zeroing";
+                case COPY_ON_WRITE, SWAP_OUT, SWAP_IN, MIGRATION -> "copying";
+            };
+        }
+    }
+
+    private record Round(Peers peers, Map<Call, Double> small, Map<Call, Double> large) {
+        double ofSmall(Call call) {
+            return small.getOrDefault(call, Double.NaN);
+        }
+
+        double ofLarge(Call call) {
+            return large.getOrDefault(call, Double.NaN);
+        }
+    }
+
+    private ManagerBenchmark(String linuxProgram, int mib, int largeMib) {
+        this.linuxProgram = linuxProgram;
+        pages = mib * PAGES_PER_MIB;
+        largePages = largeMib * PAGES_PER_MIB;
+        source = new byte[pages * PAGE];
+        target = new byte[pages * PAGE];
+    }
+
+    /** @throws IOException if the program for Linux fails */
+    public static void main(String[] args) throws IOException {
+        if (args.length != 3 || !args[1].matches("[1-9]\\d{0,2}") || !args[2].matches("[1-9]\\d{0,3}")) {
+            System.err.println("manager.sh: expected nothing, or two sizes in MiB, below 1,000 and below 10,000");
+            System.exit(2);
+        }
+        ManagerBenchmark benchmark =
+                new ManagerBenchmark(args[0], Integer.parseInt(args[1]), Integer.parseInt(args[2]));
+        System.out.printf(
+                "%-12s %-14s %8s %-8s %6s %6s %9s %6s%n",
+                "machine", "call", args[1] + " MiB", "peer", "ns", "ratio", args[2] + " MiB", "growth");
+        for (Machine machine : Machine.values()) {
+            print(machine, benchmark.measure(machine));
+        }
+    }
+
+    private List<Round> measure(Machine machine) throws IOException {
+        TimedProcess small = new TimedProcess(machine, pages);
+        TimedProcess large = new TimedProcess(machine, largePages);
+        List<Round> rounds = new ArrayList<>();
+        for (int i = 1; i <= WARM_UP_ROUNDS + ROUNDS; i++) {
+            System.err.println("manager.sh: " + text(machine) + ", round " + i + " of " + (WARM_UP_ROUNDS + ROUNDS));
+            rounds.add(new Round(measurePeers(), small.round(), large.round()));
+        }
+        return rounds.subList(WARM_UP_ROUNDS, rounds.size());
+    }
+
+    private Peers measurePeers() throws IOException {
+        String line;
+        try (BufferedReader output = new ProcessBuilder(linuxProgram, Integer.toString(pages))
+                .start()
+                .inputReader()) {
+            line = output.readLine();
+        }
+        if (line == null) {
+            throw new IOException(linuxProgram + " has failed");
+        }
+        String[] linux = line.split(" ", -1);
+        return new Peers(
+                Double.parseDouble(linux[0]),
+                Double.parseDouble(linux[1]),
+                nanosOf(this::zeroPages) / pages,
+                nanosOf(this::copyPages) / pages);
+    }
+
+    private void zeroPages() {
+        for (int at = 0; at < target.length; at += PAGE) {
+            Arrays.fill(target, at, at + PAGE, (byte) 0);
+        }
+    }
+
+    private void copyPages() {
+        for (int at = 0; at < target.length; at += PAGE) {
+            System.arraycopy(source, at, target, at, PAGE);
+        }
+    }
+
+    private static void print(Machine machine, List<Round> rounds) {
+        for (Call call : Call.values()) {
+            System.out.printf(
+                    Locale.ROOT,
+                    "%-12s %-14s %8.0f %-8s %6.0f %6.2f %9.0f %6.2f%n",
+                    text(machine),
+                    text(call),
+                    median(rounds, round -> round.ofSmall(call)),
+                    Peers.nameOf(call),
+                    median(rounds, round -> round.peers().of(call)),
+                    median(rounds, round -> round.ofSmall(call) / round.peers().of(call)),
+                    median(rounds, round -> round.ofLarge(call)),
+                    median(rounds, round -> round.ofLarge(call) / round.ofSmall(call)));
+        }
+    }
+
+    private static double median(List<Round> rounds, ToDoubleFunction<Round> quantity) {
+        return rounds.stream().mapToDouble(quantity).sorted().toArray()[rounds.size() / 2];
+    }
+}
