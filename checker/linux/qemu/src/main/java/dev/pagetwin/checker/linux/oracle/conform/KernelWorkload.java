@@ -69,6 +69,15 @@ public record KernelWorkload(
         return start.followedBy(calls).calls();
     }
 
+    /** Whether {@code MLOCK_ONFAULT} is set, for each kind of mlock that the workload makes. */
+    List<Boolean> lockOnFaultValues() {
+        return allCalls().stream()
+                .filter(call -> call.type() == CallType.MLOCK)
+                .map(call -> !call.has(Arg.POPULATE))
+                .distinct()
+                .toList();
+    }
+
     /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
         // The parent is process 0, and the first child is process 1.

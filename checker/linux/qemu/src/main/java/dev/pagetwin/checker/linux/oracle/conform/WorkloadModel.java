@@ -45,6 +45,34 @@ final class WorkloadModel {
         }
     }
 
+    /** A state lacks {@code VM_LOCKONFAULT}, so the flag may have each value that an mlock of the workload gives it. */
+    private record WorkloadChoices(KernelChoices policy, List<Boolean> lockOnFault) implements KernelChoices {
+        @Override
+        public List<Boolean> lockOnFaultValues(Machine m, MmId mm, Va va) {
+            return lockOnFault;
+        }
+
+        @Override
+        public boolean hasOperation(Op op) {
+            return policy.hasOperation(op);
+        }
+
+        @Override
+        public boolean triesEveryPolicy() {
+            return policy.triesEveryPolicy();
+        }
+
+        @Override
+        public boolean followsLinux73() {
+            return policy.followsLinux73();
+        }
+
+        @Override
+        public boolean injectsFailure() {
+            return policy.injectsFailure();
+        }
+    }
+
     private final KernelWorkload workload;
 
     /** The virtual pages of each process whose state is compared with Linux. */
@@ -76,8 +104,9 @@ final class WorkloadModel {
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
         // Even with every policy, only the operations that the kernel's release has are used.
-        this.choices =
+        KernelChoices policy =
                 workload.allowsEveryPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
+        this.choices = new WorkloadChoices(policy, workload.lockOnFaultValues());
         this.implementationState = Designs.reference().boot(bounds);
         this.implementation = new Implementation(implementationState, bounds);
         boolean hasContpte = bounds.cont() > 0;

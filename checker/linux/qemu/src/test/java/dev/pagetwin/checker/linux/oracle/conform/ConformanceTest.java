@@ -240,6 +240,21 @@ class ConformanceTest {
                 .containsExactly(Call.parse("exit"));
     }
 
+    /** With two end states, Linux would agree whether or not it populates. */
+    @Test
+    void aWorkloadsMlockDecidesWhetherMremapPopulates() {
+        for (KernelWorkload workload : KernelWorkload.standard()) {
+            if (workload.name().startsWith("mlock")) {
+                WorkloadModel model = new WorkloadModel(workload, UsualChoices.of(LinuxRelease.LINUX_6_12));
+                Set<WorkloadModel.State> states = Set.of(model.bootState());
+                for (Call call : List.of(Call.parse("mmap"), workload.calls().getFirst(), Call.parse("mremap grow=1"))) {
+                    states = CallEnds.of(model, states, call).states();
+                }
+                assertThat(states).as(workload.name()).hasSize(1);
+            }
+        }
+    }
+
     /** The search passes over an undefined call in silence, so a call that is never defined would test nothing. */
     @Test
     void eachCallOfAStandardWorkloadIsDefinedAtItsStartOrOneCallLater() {
