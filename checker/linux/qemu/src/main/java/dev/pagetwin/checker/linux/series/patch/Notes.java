@@ -10,7 +10,6 @@ import java.util.Set;
 final class Notes {
     enum Kind {
         BASE("base-commit"),
-        MISSING("missing from the thread:"),
         FUZZ("applied with fuzz:"),
         IGNORED("ignored outside any hunk:"),
         LEFT_OUT("left out:");

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.series.patch;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -17,17 +19,21 @@ import java.util.TreeMap;
  *   <li>The mails are grouped into threads by their message IDs. Subjects are not used for that, since the input
  *       may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
  *   <li>A {@link MailThread} finds the latest version of each patch in one thread.
- *   <li>The {@link Notes} record, for the user, the mails that are left out and the patches that are missing.
+ *   <li>The {@link Notes} record, for the user, the mails that are left out.
  * </ol>
  */
 final class PatchSelection {
+    private static final int MAX_NUMBERS_NAMED = 5;
+
     private PatchSelection() {}
 
     /**
      * Returns the patches to apply. They keep the order of the input, except that the patches of one thread are sorted
      * by their numbers.
+     *
+     * @throws BadInput if a series is incomplete, since a PASS would be taken for that of the whole series
      */
-    static List<PatchMail> choose(List<PatchMail> mails, Notes notes) {
+    static List<PatchMail> choose(String name, List<PatchMail> mails, Notes notes) {
         List<PatchMail> candidates = mails.stream()
                 .filter(mail -> mail.hasDiff() && !isCoverLetterOfOthers(mail, mails))
                 .toList();
@@ -48,10 +54,12 @@ final class PatchSelection {
                     noteLeftOut(mail, notes);
                 }
             }
-            // A thread of only one mail, such as patch 3/5, may have been picked on purpose, or may lack message IDs.
-            // So the other patches of its series are not reported as missing.
-            if (positions.size() > 1) {
-                thread.missingNumbers().forEach(number -> notes.add(Notes.Kind.MISSING, number));
+            // A single patch, such as 3/5 with its reviews, may have been picked on purpose, or may lack message IDs.
+            boolean isSeries = positions.stream().filter(at -> !mails.get(at).subject().isReply()).count() > 1;
+            List<String> missing = thread.missingNumbers();
+            if (isSeries && !missing.isEmpty()) {
+                throw new BadInput(name + ": the thread lacks patch " + Phrases.first(MAX_NUMBERS_NAMED, missing)
+                        + "; to test only a part of a series, apply it and give a git range");
             }
         }
         return List.copyOf(patchByPosition.values());

@@ -113,7 +113,7 @@ public final class SeriesReader {
      */
     private void chooseAndApply(String name, List<List<PatchMail>> groups) throws IOException {
         List<PatchMail> series = groups.stream()
-                .flatMap(mails -> PatchSelection.choose(mails, notes).stream())
+                .flatMap(mails -> PatchSelection.choose(name, mails, notes).stream())
                 .toList();
         if (series.isEmpty()) {
             throw new BadInput(name + ": holds no patch; give a unified diff, or mails that hold one");

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.series.patch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
@@ -73,7 +74,7 @@ class SelectionTest extends SeriesFixture {
             a reply alone       | b a 2 Re: [PATCH] x                                      | b     |
             a duplicate         | a - 1 [PATCH] x; a - 1 [PATCH] x                         | a     | left out: [PATCH] x
             an interdiff        | z - 1 [PATCH 0/1] c; a z 1 [PATCH 1/1] x                 | a     | left out: [PATCH 0/1] c
-            a gap               | a z 1 [PATCH 1/3] x; b z 1 [PATCH 3/3] y                 | a b   | missing from the thread: 2/3
+            one of a series     | a z 1 [PATCH 2/3] x; b a 2 Re: [PATCH 2/3] x             | a     | left out: Re: [PATCH 2/3] x
             one patch more      | a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; c a 2 [PATCH 3/2] z    | a b c |
             v2 of one patch     | a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; c a 2 [PATCH v2 1/2] z | c b | left out: [PATCH 1/2] x
             the same, no number | a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; c b 2 [PATCH v2] z     | a c | left out: [PATCH 2/2] y
@@ -111,10 +112,14 @@ class SelectionTest extends SeriesFixture {
 
     @Test
     void aNewCoverLetterOutdatesEveryPatch() {
-        Series series = read(
-                "-", mbox("a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; z a 2 [PATCH v2 0/2] c; c z 2 [PATCH v2 1/2] x"));
-        assertThat(added(series)).isEqualTo("c");
-        assertThat(series.notes()).contains("missing from the thread: 2/2");
+        String mails = mbox("a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; z a 2 [PATCH v2 0/2] c; c z 2 [PATCH v2 1/2] x");
+        assertThatThrownBy(() -> read("-", mails)).hasMessageContaining("the thread lacks patch 2/2");
+    }
+
+    @Test
+    void refusesASeriesWithAGap() {
+        assertThatThrownBy(() -> read("-", mbox("a z 1 [PATCH 1/3] x; b z 1 [PATCH 3/3] y")))
+                .hasMessageStartingWith("stdin: the thread lacks patch 2/3");
     }
 
     @Test
