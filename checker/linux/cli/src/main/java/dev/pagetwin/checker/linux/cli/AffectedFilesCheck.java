@@ -9,6 +9,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.csource.InheritedFailures;
 import dev.pagetwin.checker.csource.KernelSource;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
@@ -88,8 +89,18 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         SourceDesign design = file.compile();
         String replayOptions = replayOptions(file.source(), file.tree(), file.series());
         RunResult result = search(file.source(), design, replayOptions, context.withBudget(Budget.DEFAULT));
-        List<String> stubbedHeaders = file.changedHeadersWithStubs();
-        return result.hasFailed() && !stubbedHeaders.isEmpty() ? asInconclusive(result, stubbedHeaders) : result;
+        if (result.tests().stream().anyMatch(context::failsRun)) {
+            List<String> stubbedHeaders = file.changedHeadersWithStubs();
+            return stubbedHeaders.isEmpty() ? result : asInconclusive(result, stubbedHeaders);
+        }
+        InheritedFailures inherited = design.inheritedFailures();
+        List<String> undecided = inherited == null ? List.of() : inherited.describeUndecidedFailures();
+        if (undecided.isEmpty()) {
+            return result;
+        }
+        List<TestResult> tests = new ArrayList<>(result.tests());
+        tests.add(ModelVerdicts.judge(new Gaps(UNCONFIRMED, undecided)));
+        return new RunResult(tests, result.summary());
     }
 
     /** Runs the random search, and names its results after the file. */
@@ -140,7 +151,7 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
                 .map(test -> test.message() + ", but the model lacks the series' change to " + headerNames)
                 .toList();
         // Gaps are what a check has left untested.
-        TestResult inconclusive = ModelVerdicts.judge(new Gaps(/* test= */ "stubs", reasons));
+        TestResult inconclusive = ModelVerdicts.judge(new Gaps(UNCONFIRMED, reasons));
         return new RunResult(List.of(inconclusive), failed.summary());
     }
 

@@ -222,7 +222,7 @@ class SourceRunnerTest {
             assertThat(check.code() == ExitCode.FAIL).as(check.out()).isEqualTo(!isDoubted);
             if (isDoubted) {
                 assertThat(check.words())
-                        .contains("the model lacks the series' change to " + header, "ran only partly in the model");
+                        .contains("INCONCLUSIVE: the tags that", "the model lacks the series' change to " + header);
             }
         }
     }

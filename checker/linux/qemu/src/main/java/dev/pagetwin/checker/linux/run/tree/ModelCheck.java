@@ -13,6 +13,9 @@ import java.util.List;
  * {@code PTE_CONT}.
  */
 public interface ModelCheck {
+    /** The name of the INCONCLUSIVE result for failures that can be neither blamed on the series nor excused. */
+    String UNCONFIRMED = "unconfirmed in the model";
+
     /** The paths of the C files that can run in the model, and that the series changes directly or through a header. */
     List<String> affectedFiles(Path tree, Series series);
 

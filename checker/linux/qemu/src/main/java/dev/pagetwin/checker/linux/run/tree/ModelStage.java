@@ -18,11 +18,11 @@ import java.util.List;
  * inside pagetwin's Java model of memory management, without a kernel build. This stage has {@link ModelCheck} test
  * each such file that the series affects.
  *
- * <p>Only a new failure, one that does not occur without the series, changes the verdict. If a file could not run, or
- * ran only partly, a caveat next to the verdict says so.
+ * <p>Only a new or unconfirmed failure changes the verdict. If a file could not run, or ran only partly, a caveat next
+ * to the verdict says so.
  */
 record ModelStage(ModelCheck model, KernelSummary summary) {
-    /** Returns the new failures. */
+    /** Returns the new and the unconfirmed failures. */
     List<TestResult> run(Path tree, Series series, RunContext context) {
         List<TestResult> failures = new ArrayList<>();
         for (String path : model.affectedFiles(tree, series)) {
@@ -38,14 +38,13 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         return failures;
     }
 
-    /** Tests one file, and returns its new failures. */
     private List<TestResult> check(String path, Path tree, Series series, RunContext context) {
         String file = nameOf(path);
         try {
             RunContext named = context.withProgress(OverallProgress.restartedFor(context, file + " in the model"));
             RunResult result = model.check(path, tree, series, named);
             describe(file, result);
-            return result.tests().stream().filter(TestResult::isNewFailure).toList();
+            return result.tests().stream().filter(test -> test.isNewFailure() || isUnconfirmed(test)).toList();
         } catch (Unsupported e) {
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             summary.note(Topic.MODEL, file + " did not run: " + reason);
@@ -60,11 +59,15 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         for (TestResult test : result.tests()) {
             if (test.isKnownFailure()) {
                 summary.note(Topic.KNOWN, file + " in the model: " + test.message() + " (the base fails too)");
-            } else if (test.isInconclusive()) {
+            } else if (test.isInconclusive() && !isUnconfirmed(test)) {
                 summary.note(Topic.MODEL, test.message());
                 summary.addCaveat(file + " ran only partly in the model");
             }
         }
+    }
+
+    private static boolean isUnconfirmed(TestResult test) {
+        return test.name().equals(ModelCheck.UNCONFIRMED);
     }
 
     private static String nameOf(String path) {

@@ -68,6 +68,12 @@ class ModelStageTest {
     }
 
     @Test
+    void anUnconfirmedFailureIsNoPass() {
+        RunResult result = reportOf(TestResult.of(ModelCheck.UNCONFIRMED, Verdict.INCONCLUSIVE, "lost tags"));
+        assertThat(result.lastLine()).startsWith("INCONCLUSIVE: ").contains("lost tags");
+    }
+
+    @Test
     void verdictNamesWhatDidNotRun() {
         RunResult result = report(CONTPTE, () -> {
             throw new Unsupported("found no clang");
