@@ -44,6 +44,20 @@ class BaselineTest {
     }
 
     @Test
+    void aWrongResultStaysKnownIfItsFileOrLineMoves() throws IOException {
+        String steps = "mmap mte=yes\nfault\nstg tag=7\nldg = 3\n";
+        Path known = temp.resolve("known.txt");
+        Path file = Files.writeString(temp.resolve("a.steps"), steps);
+        CliRun.of("replay", file, "--out", temp, "--record-baseline", known);
+        Object[] replay = {"replay", temp.resolve("./a.steps"), "--out", temp, "--baseline", known};
+
+        Files.writeString(file, "# A comment.\n" + steps);
+        assertThat(CliRun.of(replay).code()).isZero();
+        Files.writeString(file, steps.replace("tag=7", "tag=6"));
+        assertThat(CliRun.of(replay).code()).isEqualTo(ExitCode.FAIL);
+    }
+
+    @Test
     void aBaselineThatDoesNotExistIsBadInput() {
         Path typo = temp.resolve("knwon.txt");
         CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--baseline", typo);

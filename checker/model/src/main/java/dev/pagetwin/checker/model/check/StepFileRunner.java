@@ -120,6 +120,9 @@ public final class StepFileRunner {
         String length = Phrases.count(shrunk.ops().size(), "step") + ", was "
                 + Phrases.count(agreed.run().ops().size(), "step");
         TestResult test = agreed.result()
+                .withSignature(
+                        Path.of(name).getFileName() + ": " + wrong.signature(),
+                        agreed.result().title())
                 .withDetail((text + "# " + length).indent(4))
                 .withLocation(new TestResult.Location(name, wrong.line(), "Claim", List.of()));
         Path file = Output.freeName(

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Advice;
@@ -43,8 +44,12 @@ public final class LineResults {
     private final List<String> linesWithErrno = new ArrayList<>();
     private @Nullable WrongResult wrongResult;
 
-    /** A line that has not given the result after its {@code =}. */
-    public record WrongResult(int line, Result claimed, String text) {}
+    /**
+     * A line that has not given the result after its {@code =}.
+     *
+     * @param signature the step and both results. It stays the same if the line moves
+     */
+    public record WrongResult(int line, Result claimed, String text, String signature) {}
 
     LineResults() {}
 
@@ -59,7 +64,8 @@ public final class LineResults {
             if (!expected.equals(result)) {
                 String text = subject + " gives " + result.text() + " in the specification and the design, expected "
                         + expected.text();
-                wrongResult = new WrongResult(step.line(), expected, text);
+                String signature = OpText.of(op) + " gives " + result.text() + ", expected " + expected.text();
+                wrongResult = new WrongResult(step.line(), expected, text, signature);
             }
         } else if (result instanceof Result.Failed) {
             linesWithErrno.add(subject + " " + result.text());
