@@ -23,6 +23,7 @@ public final class FileArguments {
             "--classpath",
             "--run",
             "--source",
+            "--include",
             "--patch",
             "--config",
             "--kernel");
@@ -39,7 +40,10 @@ public final class FileArguments {
             "--record");
 
     private static final List<String> NO_REPORTS =
-            List.of(".cex", ".steps", ".litmus", ".mbox", ".mbx", ".eml", ".patch", ".java");
+            List.of(".cex", ".steps", ".litmus", ".mbox", ".mbx", ".eml", ".patch", ".diff", ".java");
+
+    /** Any of these in a kernel tree may be an input, and so may a program of {@code linux run}. */
+    private static final List<String> C_SOURCES = List.of(".c", ".h", ".s");
 
     private final ParseResult command;
 
@@ -54,6 +58,7 @@ public final class FileArguments {
                 switch (option) {
                     case "--classpath" -> words.addAll(List.of(value.split(File.pathSeparator)));
                     case "--design" -> words.add(value.replaceFirst("(?s)(?<=\\.java)\\s*\\(.*", ""));
+                    case "--source" -> words.addAll(sourceFiles(value));
                     default -> words.add(value);
                 }
             }
@@ -68,6 +73,16 @@ public final class FileArguments {
                 .map(CexFiles::resolveArgument);
         return Stream.concat(arguments, words.stream().flatMap(word -> paths(word).stream()))
                 .toList();
+    }
+
+    /** A name in {@code --source a.c,b.c} may be relative to {@code --tree}. */
+    private List<String> sourceFiles(String names) {
+        List<String> files = new ArrayList<>();
+        for (String name : names.split(",", -1)) {
+            files.add(name);
+            values("--tree").forEach(tree -> files.add(tree + File.separator + name));
+        }
+        return files;
     }
 
     /** The file that a word may name; empty if it cannot be a path. */
@@ -93,7 +108,8 @@ public final class FileArguments {
                 if (Inputs.contain(file)) {
                     throw new BadInput(option + " " + file + ": is an input of this command; name another file");
                 }
-                if (CexFiles.hasSuffix(file, NO_REPORTS)) {
+                if (CexFiles.hasSuffix(file, NO_REPORTS)
+                        || (CexFiles.hasSuffix(file, C_SOURCES) && !option.equals("--c"))) {
                     // In "--ktap *.cex", the report's name was forgotten.
                     throw new BadInput(option + " " + file + ": is named like a test or a source; name another file");
                 }
