@@ -39,7 +39,8 @@ public record RunResult(
 
     /** Stands in for the result of a run that has none. */
     public static RunResult ofError(String message) {
-        return new RunResult(List.of(TestResult.of("run", Verdict.INCONCLUSIVE, Output.oneLine(message))), List.of());
+        String line = Output.oneLine(String.join("; ", message.strip().split("\\R\\s*", -1)));
+        return new RunResult(List.of(TestResult.of("run", Verdict.INCONCLUSIVE, line)), List.of());
     }
 
     /**
@@ -76,14 +77,11 @@ public record RunResult(
 
     /**
      * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". A known failure is an expected failure. If the run
-     * is inconclusive, the text begins with the message of the first inconclusive test.
+     * is inconclusive, the text also has the message of the first inconclusive test.
      */
     public String counts() {
         long known = tests.stream().filter(TestResult::isKnownFailure).count();
         List<String> parts = new ArrayList<>();
-        if (verdict() == Verdict.INCONCLUSIVE) {
-            tests.stream().filter(TestResult::isInconclusive).findFirst().ifPresent(test -> parts.add(test.message()));
-        }
         if (count(Verdict.SKIP) == tests.size()) {
             parts.add("no test ran");
         }
@@ -93,7 +91,13 @@ public record RunResult(
                 parts.add(count(verdict) + " " + verdict + knownNote);
             }
         }
-        return String.join(", ", parts);
+        String counts = String.join(", ", parts);
+        List<TestResult> open = tests.stream().filter(TestResult::isInconclusive).toList();
+        if (open.isEmpty() || hasFailed()) {
+            return counts;
+        }
+        String reason = open.getFirst().message();
+        return open.size() == 1 ? reason + ", " + counts : counts + "; the first: " + reason;
     }
 
     private long count(Verdict verdict) {
