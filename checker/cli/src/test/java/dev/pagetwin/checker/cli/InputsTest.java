@@ -91,6 +91,48 @@ class InputsTest {
     }
 
     @Test
+    void stepsInTheBodyOfAMailAreNamed() throws IOException {
+        String refusal = "these steps are outside a counterexample";
+        for (String steps : List.of(STEPS, "mmap\nload\n", "> ldg = 3\n", "1   mmap mm=A va=v0 = ok\n")) {
+            expect(replay(write("a.eml", MAIL + steps)), ExitCode.BAD_INPUT, "a.eml:", refusal);
+            expect(replay(write("a.eml", MAIL + steps + cex())), ExitCode.BAD_INPUT, refusal, "REPRODUCED");
+            expect(replay(write("a.eml", MAIL + cex() + "And:\n" + steps)), ExitCode.BAD_INPUT, refusal, "REPRODUCED");
+        }
+        write("a.eml", MAIL + STEPS);
+        write("b.steps", STEPS);
+        expect(replay(temp), ExitCode.BAD_INPUT, "a.eml:6:1: " + refusal, "b.steps: PASS");
+    }
+
+    @Test
+    void aRemarkOnAStepIsNoTest() throws IOException {
+        String letter = "> 3 stg mm=A va=v0 tag=1\nThis takes a\nfault\n\n1 more thing:\n";
+        expect(replay(write("a.eml", MAIL + letter + cex() + letter)), ExitCode.PASS, "REPRODUCED");
+    }
+
+    @Test
+    void aMistypedSuffixDropsNoTest() throws IOException {
+        write("a.steps", STEPS);
+        write("b.stesp", "# wrong\n" + STEPS + "ldg = 3\n");
+        write("c.cxe", cex());
+        write("d.litmsu", "setup order=2\nmmap\n");
+        write("a.steps~", STEPS + "ldg = 3\n");
+        write("README.md", "# Tests\n\nmmap comes first.\n");
+        CliRun run = replay(temp);
+        expect(run, ExitCode.BAD_INPUT, "b.stesp: FAIL", "c.cxe: REPRODUCED", "d.litmsu:1:1");
+        assertThat(run.out() + run.err()).doesNotContain("README", "~");
+    }
+
+    @Test
+    void severalErrorsAreToldApart() throws IOException {
+        write("a.cex", "nonsense\n");
+        write("b.cex", "nonsense\n");
+        CliRun.of("replay", temp, "--ktap", temp.resolve("ktap"));
+        assertThat(temp.resolve("ktap")).content().contains("begins; " + temp.resolve("b.cex"));
+        write("c.steps", STEPS);
+        expect(replay(temp), ExitCode.BAD_INPUT, "INCONCLUSIVE: 1 PASS, 2 INCONCLUSIVE; the first: ");
+    }
+
+    @Test
     void aCommentEndsWhereAnEditorEndsTheLine() throws IOException {
         expect(replay(write("a.steps", STEPS + "# note\u2028ldg = 6\n")), ExitCode.BAD_INPUT, "U+2028");
     }

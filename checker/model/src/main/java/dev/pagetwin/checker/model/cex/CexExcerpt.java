@@ -31,6 +31,11 @@ public record CexExcerpt(
     /** A mail may have a wrapped half, or a remark, between a counterexample's first line and its first field. */
     private static final int LINES_TO_FIRST_FIELD = 6;
 
+    /** A counterexample's first line, or what may come before the first step or call. */
+    private static final Pattern FIRST_LINE_OF_TEST = Pattern.compile(
+            "cex (syscalls )?[0-9]|preset [\\w+-]+\\s*(#|$)"
+ + "|for [\\w,]+ in [\\w.,-]+\\s*(#|$)|(bounds|profile|setup) +[a-z-]+=");
+
     private record Header(int index, String quote, boolean hasSystemCalls) {}
 
     /**
@@ -74,6 +79,55 @@ public record CexExcerpt(
             }
         }
         return found.size() == 1 ? List.of(found.getFirst().withLabel(file)) : found;
+    }
+
+    /**
+     * Refuses steps that are pasted into a mail or letter outside a counterexample. Prose hides where they end, and
+     * which settings they have, so they cannot run.
+     *
+     * @throws CexException also for the reasons of {@link #findAll}
+     */
+    public static void rejectPastedSteps(String file, byte[] bytes) throws CexException {
+        if (!MimeDecoder.isMail(bytes) && findAll(file, bytes).stream().allMatch(CexExcerpt::isPlain)) {
+            // The parser refuses any other text in such a file.
+            return;
+        }
+        for (String part : MimeDecoder.decode(file, bytes)) {
+            int index = indexOfPastedStep(linesOf(part));
+            if (index >= 0) {
+                String problem = "these steps are outside a counterexample; save them as a test file, and run that";
+                throw new CexException(file, index + 1, 1, problem);
+            }
+        }
+    }
+
+    /** -1 if there is none. A reviewer may cite any numbered step, so of those only an unquoted step 1 counts. */
+    private static int indexOfPastedStep(List<String> lines) {
+        boolean ownsFirstStep = false;
+        boolean hasSystemCalls = false;
+        boolean followsStep = false;
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            Matcher header = HEADER.matcher(line);
+            if (header.matches()) {
+                ownsFirstStep = true;
+                hasSystemCalls = header.group(2) != null;
+            }
+            String unquoted = line.replaceFirst("^[>\\s]++", "");
+            boolean isCandidate = !unquoted.matches("[0-9].*");
+            if (unquoted.matches("1\\s.*")) {
+                isCandidate = !ownsFirstStep && !line.startsWith(">");
+                // A kernel's counterexample may have several programs.
+                ownsFirstStep = hasSystemCalls;
+            }
+            boolean isStep = isCandidate && CexTextRules.looksLikeStep(unquoted);
+            // A wrapped sentence may end with a single word such as "fault".
+            if (isStep && (followsStep || line.contains("="))) {
+                return i;
+            }
+            followsStep = isStep;
+        }
+        return -1;
     }
 
     static boolean isIn(String text) {
@@ -124,6 +178,15 @@ public record CexExcerpt(
                 return;
             }
         }
+    }
+
+    /** Whether the text begins as a counterexample, a step file or a litmus test does. */
+    public static boolean beginsLikeTest(String text) {
+        String first = linesOf(text).stream()
+                .filter(line -> !isBlankOrComment(line))
+                .findFirst()
+                .orElse("");
+        return CexTextRules.looksLikeStep(first) || FIRST_LINE_OF_TEST.matcher(first).lookingAt();
     }
 
     static boolean isBlankOrComment(String line) {

@@ -102,6 +102,7 @@ public final class CexFileReplayer {
         hasCounterexample = true;
         List<CexExcerpt> excerpts = input.excerpts();
         if (excerpts.isEmpty()) {
+            input.rejectPastedSteps();
             // The parser says what the file has in place of a counterexample.
             tests.add(replay(input.parseSteps()));
         }
@@ -116,6 +117,7 @@ public final class CexFileReplayer {
                 });
             }
         }
+        input.rejectPastedSteps();
     }
 
     private TestResult replay(CexFile file) {

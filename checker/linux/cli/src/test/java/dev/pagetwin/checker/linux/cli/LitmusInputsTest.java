@@ -1,11 +1,16 @@
 package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.run.KernelInputs;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
+import dev.pagetwin.checker.linux.triage.cex.KernelMail;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.UnrunFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each test that {@code pagetwin linux} is given is run, or refused by name. */
 class LitmusInputsTest {
@@ -36,10 +43,43 @@ class LitmusInputsTest {
     }
 
     @Test
+    void aMistypedSuffixDropsNoTest() throws IOException {
+        Files.writeString(temp.resolve("a.litmus"), TEST);
+        Files.writeString(temp.resolve("b.litmsu"), TEST + "forbid r:data=1\n");
+        assertThat(LinuxCli.of("run", temp).code()).isEqualTo(ExitCode.FAIL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "check --tree @ --lcov @/a.c",
+                "show unuse-forgets-restore --source b.c --include @/a.c --c @/a.c",
+                "show unuse-forgets-restore --tree @ --source b.c,a.c --c @/a.c"
+            })
+    void aSourceIsRefusedAsAnOutput(String line) throws IOException {
+        Path source = Files.writeString(temp.resolve("a.c"), "int a;");
+        CliRun run = LinuxCli.of((Object[]) line.replace("@", temp.toString()).split(" ", -1));
+        assertThat(run.err()).contains("a.c: is ", "name another file");
+        assertThat(source).hasContent("int a;");
+    }
+
+    @Test
     @Timeout(30)
     void severalAnyLinesAreRefusedBeforeTheyAreExpanded() throws IOException {
         CliRun run = LinuxCli.of("run", Files.writeString(temp.resolve("a.litmus"), "mmap\nany 2\nany 2\n"));
         assertThat(run.err()).contains("at most 1,000,000 cases");
+    }
+
+    @Test
+    void pastedStepsAreRefusedButNotTheCallsOfAReport() throws IOException {
+        for (Path file : CexFiles.listFilesBelow(LinuxCounterexamples.directory().resolve("syscalls"))) {
+            KernelCex cex = KernelMail.find("a.cex", Files.readAllBytes(file));
+            String report = String.join("\n", KernelCexText.forMail(cex, List.of("  1  mmap mm=A va=0")));
+            new CexFiles.Input("a.txt", report.getBytes(StandardCharsets.UTF_8)).rejectPastedSteps();
+        }
+        Path mail = Files.writeString(temp.resolve("a.eml"), "Subject: a\n\nmmap mte=yes\n");
+        assertThatThrownBy(() -> KernelInputs.readAll(List.of(mail), new UnrunFiles()))
+                .hasMessageContaining("a.eml:3:1: these steps are outside a counterexample");
     }
 
     @Test

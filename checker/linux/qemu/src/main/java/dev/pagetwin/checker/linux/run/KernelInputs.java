@@ -54,12 +54,14 @@ public final class KernelInputs {
         CexFiles.Input input = CexFiles.readUnparsed(file);
         List<CexExcerpt> excerpts = input.excerpts();
         if (excerpts.isEmpty()) {
+            input.rejectPastedSteps();
             // The parser says what the file has in place of a counterexample.
             inputs.add(new KernelInput.Steps(input.name(), input.parseSteps().counterexample()));
         }
         for (CexExcerpt excerpt : excerpts) {
             unrun.attempt(excerpt.label(), file, () -> inputs.add(parse(input, excerpt)));
         }
+        input.rejectPastedSteps();
     }
 
     private static KernelInput parse(CexFiles.Input input, CexExcerpt excerpt) {

@@ -47,6 +47,12 @@ public final class CexFiles {
     /** Notepad adds .txt to a name. Such a file is run by its content, or refused. */
     private static final List<String> MISNAMED = List.of(".step", ".cex.txt", ".steps.txt", ".litmus.txt");
 
+    /** Copies that editors and patch leave behind. */
+    private static final List<String> BACKUPS = List.of("~", "#", ".bak", ".orig");
+
+    /** The part of a file with an unknown suffix that tells whether it is a test. */
+    private static final int START_BYTES = 64 << 10;
+
     private CexFiles() {}
 
     /**
@@ -125,6 +131,15 @@ public final class CexFiles {
         public List<CexExcerpt> excerpts() {
             try {
                 return CexExcerpt.findAll(name, bytes);
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+
+        /** @throws BadInput if a mail has steps outside its counterexamples */
+        public void rejectPastedSteps() {
+            try {
+                CexExcerpt.rejectPastedSteps(name, bytes);
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
@@ -268,13 +283,26 @@ public final class CexFiles {
             return hasSuffix(file, REPLAYED)
                     || hasSuffix(file, LITMUS)
                     || hasSuffix(file, MISNAMED)
-                    || Files.isDirectory(file);
+                    || Files.isDirectory(file)
+                    || (!hasSuffix(file, BACKUPS) && beginsLikeTest(file));
         }
         try {
-            return !readUnparsed(file).excerpts().isEmpty();
+            Input mail = readUnparsed(file);
+            boolean hasCounterexample = !mail.excerpts().isEmpty();
+            mail.rejectPastedSteps();
+            return hasCounterexample;
         } catch (BadInput _) {
             // The mail may have a test, so let the command refuse it by name.
             return true;
+        }
+    }
+
+    /** A mistyped suffix must not drop a test. */
+    private static boolean beginsLikeTest(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            return CexExcerpt.beginsLikeTest(InputText.decode(in.readNBytes(START_BYTES)));
+        } catch (IOException _) {
+            return false;
         }
     }
 
