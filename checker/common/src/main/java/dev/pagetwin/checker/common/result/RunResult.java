@@ -92,7 +92,8 @@ public record RunResult(
             }
         }
         String counts = String.join(", ", parts);
-        List<TestResult> open = tests.stream().filter(TestResult::isInconclusive).toList();
+        List<TestResult> open =
+                tests.stream().filter(TestResult::isInconclusive).toList();
         if (open.isEmpty() || hasFailed()) {
             return counts;
         }

@@ -32,9 +32,8 @@ public record CexExcerpt(
     private static final int LINES_TO_FIRST_FIELD = 6;
 
     /** A counterexample's first line, or what may come before the first step or call. */
-    private static final Pattern FIRST_LINE_OF_TEST = Pattern.compile(
-            "cex (syscalls )?[0-9]|preset [\\w+-]+\\s*(#|$)"
- + "|for [\\w,]+ in [\\w.,-]+\\s*(#|$)|(bounds|profile|setup) +[a-z-]+=");
+    private static final Pattern FIRST_LINE_OF_TEST = Pattern.compile("cex (syscalls )?[0-9]|preset [\\w+-]+\\s*(#|$)"
+            + "|for [\\w,]+ in [\\w.,-]+\\s*(#|$)|(bounds|profile|setup) +[a-z-]+=");
 
     private record Header(int index, String quote, boolean hasSystemCalls) {}
 
@@ -186,7 +185,8 @@ public record CexExcerpt(
                 .filter(line -> !isBlankOrComment(line))
                 .findFirst()
                 .orElse("");
-        return CexTextRules.looksLikeStep(first) || FIRST_LINE_OF_TEST.matcher(first).lookingAt();
+        return CexTextRules.looksLikeStep(first)
+                || FIRST_LINE_OF_TEST.matcher(first).lookingAt();
     }
 
     static boolean isBlankOrComment(String line) {

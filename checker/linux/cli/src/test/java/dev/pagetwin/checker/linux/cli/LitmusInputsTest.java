@@ -72,7 +72,8 @@ class LitmusInputsTest {
 
     @Test
     void pastedStepsAreRefusedButNotTheCallsOfAReport() throws IOException {
-        for (Path file : CexFiles.listFilesBelow(LinuxCounterexamples.directory().resolve("syscalls"))) {
+        for (Path file :
+                CexFiles.listFilesBelow(LinuxCounterexamples.directory().resolve("syscalls"))) {
             KernelCex cex = KernelMail.find("a.cex", Files.readAllBytes(file));
             String report = String.join("\n", KernelCexText.forMail(cex, List.of("  1  mmap mm=A va=0")));
             new CexFiles.Input("a.txt", report.getBytes(StandardCharsets.UTF_8)).rejectPastedSteps();

@@ -44,7 +44,9 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
             RunContext named = context.withProgress(OverallProgress.restartedFor(context, file + " in the model"));
             RunResult result = model.check(path, tree, series, named);
             describe(file, result);
-            return result.tests().stream().filter(test -> test.isNewFailure() || isUnconfirmed(test)).toList();
+            return result.tests().stream()
+                    .filter(test -> test.isNewFailure() || isUnconfirmed(test))
+                    .toList();
         } catch (Unsupported e) {
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             summary.note(Topic.MODEL, file + " did not run: " + reason);

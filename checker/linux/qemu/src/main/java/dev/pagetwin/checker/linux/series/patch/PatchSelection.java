@@ -55,7 +55,10 @@ final class PatchSelection {
                 }
             }
             // A single patch, such as 3/5 with its reviews, may have been picked on purpose, or may lack message IDs.
-            boolean isSeries = positions.stream().filter(at -> !mails.get(at).subject().isReply()).count() > 1;
+            boolean isSeries = positions.stream()
+                            .filter(at -> !mails.get(at).subject().isReply())
+                            .count()
+                    > 1;
             List<String> missing = thread.missingNumbers();
             if (isSeries && !missing.isEmpty()) {
                 throw new BadInput(name + ": the thread lacks patch " + Phrases.first(MAX_NUMBERS_NAMED, missing)

@@ -247,7 +247,8 @@ class ConformanceTest {
             if (workload.name().startsWith("mlock")) {
                 WorkloadModel model = new WorkloadModel(workload, UsualChoices.of(LinuxRelease.LINUX_6_12));
                 Set<WorkloadModel.State> states = Set.of(model.bootState());
-                for (Call call : List.of(Call.parse("mmap"), workload.calls().getFirst(), Call.parse("mremap grow=1"))) {
+                for (Call call :
+                        List.of(Call.parse("mmap"), workload.calls().getFirst(), Call.parse("mremap grow=1"))) {
                     states = CallEnds.of(model, states, call).states();
                 }
                 assertThat(states).as(workload.name()).hasSize(1);
