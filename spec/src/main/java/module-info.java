@@ -10,6 +10,7 @@ open module dev.pagetwin.spec {
     exports dev.pagetwin.spec.core;
     exports dev.pagetwin.spec.id;
     exports dev.pagetwin.spec.invariant;
+    exports dev.pagetwin.spec.memory;
     exports dev.pagetwin.spec.monitor;
     exports dev.pagetwin.spec.op;
     exports dev.pagetwin.spec.op.access;

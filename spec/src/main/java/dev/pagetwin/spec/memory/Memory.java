@@ -14,7 +14,7 @@ import org.apiguardian.api.API;
  * address with a tag in bits 56 to 59; its bits 60 to 63 are ignored.
  *
  * <p>A call that throws {@link Refused} has changed nothing that a program can see. The reason is {@code INVALID}
- * unless another is named.
+ * unless another is named. {@link MemorySpecification} is the exact definition.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
 public interface Memory extends AutoCloseable {
@@ -25,12 +25,14 @@ public interface Memory extends AutoCloseable {
     int GRANULE = 16;
 
     /**
-     * The sizes of an implementation, and when it may refuse a call with {@code NO_MEMORY}: only if all processes
-     * together would map more than {@code ram} pages, or more than {@code ram + swap} while swap stays on. A page that
-     * two processes share counts twice.
+     * The sizes of an implementation, and when it may refuse a call with {@code NO_MEMORY}: only if, after the call,
+     * all processes together would map more than {@code ram + swap} pages, or more than {@code ram} with swap off. A
+     * page that two processes share counts twice.
      *
      * @param processes process numbers are below this
      * @param pages page numbers are below this
+     * @param ram the pages that can always be used without swap, which may be fewer than the frames
+     * @param swap the pages that swap adds to those
      */
     record Limits(int processes, int pages, long ram, long swap) {}
 
@@ -46,6 +48,7 @@ public interface Memory extends AutoCloseable {
         MREMAP
     }
 
+    /** The sizes, which never change. */
     Limits limits();
 
     /** The features that a caller must not use. */
@@ -120,7 +123,10 @@ public interface Memory extends AutoCloseable {
         return 0;
     }
 
-    /** The frame in the page's PTE, if that PTE has the contiguous bit. */
+    /**
+     * The frame in the page's PTE, if that PTE has the contiguous bit. All PTEs of an aligned block have the bit or
+     * none has, and their frames are consecutive and aligned too. The process exists, but the page may be unmapped.
+     */
     default OptionalInt contiguousFrame(int pid, int page) {
         return OptionalInt.empty();
     }
@@ -139,6 +145,7 @@ public interface Memory extends AutoCloseable {
         return pointer & (1L << 56) - 1;
     }
 
+    /** The pointer's tag, from 0 to 15. */
     static int tag(long pointer) {
         return (int) (pointer >>> 56) & 15;
     }
