@@ -4,7 +4,7 @@ package dev.pagetwin.checker.jqwik;
  * The one line that a test prints. Its name and seed come before the test runs, so that a killed run can be repeated.
  * Its progress and its verdict follow on the same line. jqwik runs one test at a time.
  */
-final class ConsoleStatusLine {
+public final class ConsoleStatusLine {
     private static boolean isOpen;
 
     private ConsoleStatusLine() {}
@@ -30,7 +30,7 @@ final class ConsoleStatusLine {
     }
 
     /** Ends the line with a verdict, and begins it first if need be. */
-    static synchronized void finish(String test, String verdict) {
+    public static synchronized void finish(String test, String verdict) {
         begin(test);
         end(verdict);
     }

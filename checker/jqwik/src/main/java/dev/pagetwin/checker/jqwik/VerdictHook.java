@@ -120,9 +120,13 @@ public final class VerdictHook implements AroundPropertyHook {
 
     /**
      * Whether the test is one of pagetwin's ready-made tests that print their own result. These are the test of
-     * {@link RunsLitmusTests}, and the {@code @Example} methods of {@link LockstepContract}.
+     * {@link RunsLitmusTests}, the {@code @Example} methods of {@link LockstepContract}, and a property with
+     * {@link TestMethods.OwnChains}.
      */
     private static boolean printsOwnVerdict(Method test) {
+        if (test.isAnnotationPresent(TestMethods.OwnChains.class)) {
+            return true;
+        }
         if (RunsLitmusTests.class.isAssignableFrom(test.getDeclaringClass())) {
             return test.getName().equals(RunsLitmusTests.TEST);
         }

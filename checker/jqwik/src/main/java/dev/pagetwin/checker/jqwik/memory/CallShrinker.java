@@ -1,0 +1,170 @@
+package dev.pagetwin.checker.jqwik.memory;
+
+import dev.pagetwin.checker.jqwik.memory.MemoryCall.Pointer;
+import dev.pagetwin.checker.jqwik.memory.MemoryCall.Role;
+import dev.pagetwin.checker.jqwik.memory.SideBySide.Mismatch;
+import dev.pagetwin.spec.id.Prot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+
+/** Drops and simplifies the calls of a failure, for as long as a new instance has the same problem with them. */
+final class CallShrinker {
+    private final MemoryContract contract;
+    private Mismatch best;
+
+    /** Each further hang would cost the time limit, and leave a thread behind. */
+    private boolean hasHung;
+
+    private CallShrinker(MemoryContract contract, Mismatch failure) {
+        this.contract = contract;
+        best = failure;
+        hasHung = failure.problem.equals(SideBySide.HANG);
+    }
+
+    /** Returns the same object if the failure is a hang, or does not happen again. */
+    static Mismatch shrink(MemoryContract contract, Mismatch failure) {
+        CallShrinker shrinker = new CallShrinker(contract, failure);
+        if (shrinker.stillFails(failure.calls)) {
+            Mismatch before;
+            do {
+                before = shrinker.best;
+                shrinker.dropCalls();
+                shrinker.bypassCalls();
+                shrinker.simplifyArguments();
+            } while (shrinker.best != before);
+        }
+        return shrinker.best;
+    }
+
+    private void dropCalls() {
+        for (int count = Integer.highestOneBit(best.calls.size()); count > 0; count /= 2) {
+            for (int end = best.calls.size(); end > 0; end = Math.min(end - count, best.calls.size())) {
+                List<MemoryCall> calls = new ArrayList<>(best.calls);
+                calls.subList(Math.max(0, end - count), end).clear();
+                stillFails(calls);
+            }
+        }
+    }
+
+    /** Drops a call that later ones depend on, and makes up for it in the others. */
+    private void bypassCalls() {
+        for (int index = 0; index < best.calls.size(); index++) {
+            MemoryCall dropped = best.calls.get(index);
+            List<MemoryCall> calls = new ArrayList<>(best.calls);
+            calls.remove(index);
+            List<MemoryCall> earlier = calls.subList(0, index);
+            List<MemoryCall> later = calls.subList(index, calls.size());
+            switch (dropped.name()) {
+                case "fork" ->
+                    later.replaceAll(
+                            call -> map(call, Role.PID, pid -> pid == dropped.number(1) ? dropped.number(0) : pid));
+                case "mremap" -> {
+                    int distance = dropped.number(3) - dropped.number(1);
+                    earlier.replaceAll(call -> map(call, Role.PAGE, page -> page + distance));
+                    earlier.replaceAll(call -> call.name().equals("mmap")
+                            ? call.with(2, Math.max(call.number(2), dropped.number(4)))
+                            : call);
+                }
+                case "mprotect" ->
+                    earlier.replaceAll(call -> call.name().equals("mmap")
+                            ? call.with(3, dropped.arguments().get(3)).with(4, isTagged(call) || isTagged(dropped))
+                            : call);
+                default -> {
+                    continue;
+                }
+            }
+            stillFails(calls);
+        }
+    }
+
+    private void simplifyArguments() {
+        for (int distance = 1 << 30; distance > 0; distance /= 2) {
+            int down = distance;
+            if (best.calls.stream().flatMapToInt(CallShrinker::pagesOf).min().orElse(0) >= down) {
+                stillFails(best.calls.stream()
+                        .map(call -> map(call, Role.PAGE, page -> page - down))
+                        .toList());
+            }
+        }
+        for (int index = 0; index < best.calls.size(); index++) {
+            for (MemoryCall simpler : simpler(best.calls.get(index))) {
+                List<MemoryCall> calls = new ArrayList<>(best.calls);
+                calls.set(index, simpler);
+                if (stillFails(calls)) {
+                    break;
+                }
+            }
+        }
+    }
+
+    private static List<MemoryCall> simpler(MemoryCall call) {
+        List<MemoryCall> simpler = new ArrayList<>();
+        for (int i = 0; i < call.arguments().size(); i++) {
+            boolean isLength = call.role(i) == Role.LENGTH;
+            switch (call.arguments().get(i)) {
+                // The largest int is an invalid length, whose half may be a valid and vast one.
+                case Integer length
+                when isLength && length > 1 && length < Integer.MAX_VALUE -> {
+                    for (int cut = Integer.highestOneBit(length - 1); cut > 0; cut /= 2) {
+                        simpler.add(call.with(i, length - cut));
+                        simpler.add(call.with(i, length - cut).with(i - 1, call.number(i - 1) + cut));
+                    }
+                }
+                case Prot prot when prot != Prot.RW -> simpler.add(call.with(i, Prot.RW));
+                case Boolean tagged when tagged -> simpler.add(call.with(i, false));
+                case Byte value when value != 1 -> simpler.add(call.with(i, (byte) 1));
+                default -> {}
+            }
+        }
+        return simpler;
+    }
+
+    private static boolean isTagged(MemoryCall mmapOrMprotect) {
+        return mmapOrMprotect.arguments().get(4).equals(true);
+    }
+
+    private static IntStream pagesOf(MemoryCall call) {
+        IntStream.Builder pages = IntStream.builder();
+        for (int i = 0; i < call.arguments().size(); i++) {
+            if (call.arguments().get(i) instanceof Pointer pointer) {
+                pages.add(pointer.page());
+            } else if (call.role(i) == Role.PAGE) {
+                pages.add(call.number(i));
+            }
+        }
+        return pages.build();
+    }
+
+    /** Changes each pid, or each page, also that of a pointer. */
+    private static MemoryCall map(MemoryCall call, Role role, IntUnaryOperator change) {
+        MemoryCall changed = call;
+        for (int i = 0; i < call.arguments().size(); i++) {
+            if (call.role(i) == role) {
+                changed = changed.with(i, change.applyAsInt(call.number(i)));
+            } else if (role == Role.PAGE && call.arguments().get(i) instanceof Pointer pointer) {
+                // A negative page would set the pointer's tag, which an implementation may lack.
+                changed = changed.with(i, pointer.at(Math.max(0, change.applyAsInt(pointer.page()))));
+            }
+        }
+        return changed;
+    }
+
+    /** Keeps the calls as the best so far if they have the same problem. */
+    private boolean stillFails(List<MemoryCall> calls) {
+        if (hasHung) {
+            return false;
+        }
+        try (SideBySide state = SideBySide.boot(contract)) {
+            state.run(calls);
+        } catch (Mismatch failure) {
+            hasHung = failure.problem.equals(SideBySide.HANG);
+            if (failure.problem.equals(best.problem)) {
+                best = failure;
+                return true;
+            }
+        }
+        return false;
+    }
+}
