@@ -6,8 +6,10 @@ import dev.pagetwin.checker.jqwik.memory.SideBySide.Mismatch;
 import dev.pagetwin.spec.id.Prot;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Drops and simplifies the calls of a failure, for as long as a new instance has the same problem with them. */
 final class CallShrinker {
@@ -20,22 +22,45 @@ final class CallShrinker {
     private CallShrinker(MemoryContract contract, Mismatch failure) {
         this.contract = contract;
         best = failure;
-        hasHung = failure.problem.equals(SideBySide.HANG);
+        hasHung = failure.problem.equals(TimedRun.HANG);
     }
 
     /** Returns the same object if the failure is a hang, or does not happen again. */
     static Mismatch shrink(MemoryContract contract, Mismatch failure) {
         CallShrinker shrinker = new CallShrinker(contract, failure);
         if (shrinker.stillFails(failure.calls)) {
-            Mismatch before;
-            do {
-                before = shrinker.best;
-                shrinker.dropCalls();
-                shrinker.bypassCalls();
-                shrinker.simplifyArguments();
-            } while (shrinker.best != before);
+            shrinker.shrinkFully();
+            shrinker.replacePressureByPageOut();
         }
         return shrinker.best;
+    }
+
+    private void shrinkFully() {
+        Mismatch before;
+        do {
+            before = best;
+            dropCalls();
+            bypassCalls();
+            simplifyArguments();
+        } while (best != before);
+    }
+
+    /** It takes many accesses to push a page out of RAM, but only one pageOut. */
+    private void replacePressureByPageOut() {
+        Mismatch withPressure = best;
+        List<MemoryCall> calls = new ArrayList<>();
+        for (MemoryCall call : best.calls) {
+            calls.add(call);
+            if (call.arguments().size() > 1 && call.arguments().get(1) instanceof Pointer pointer) {
+                calls.add(MemoryCall.of("pageOut", call.number(0), pointer.page(), 1));
+            }
+        }
+        if (stillFails(calls)) {
+            shrinkFully();
+        }
+        if (best.calls.size() >= withPressure.calls.size()) {
+            best = withPressure;
+        }
     }
 
     private void dropCalls() {
@@ -153,18 +178,39 @@ final class CallShrinker {
 
     /** Keeps the calls as the best so far if they have the same problem. */
     private boolean stillFails(List<MemoryCall> calls) {
-        if (hasHung) {
-            return false;
-        }
-        try (SideBySide state = SideBySide.boot(contract)) {
-            state.run(calls);
-        } catch (Mismatch failure) {
-            hasHung = failure.problem.equals(SideBySide.HANG);
-            if (failure.problem.equals(best.problem)) {
-                best = failure;
-                return true;
+        Mismatch failure = replay(state -> state.run(calls));
+        if (failure == null && best.problem.equals(SideBySide.LEAK)) {
+            // A leak shows only when nothing is mapped, and the last munmaps may no longer fit.
+            List<MemoryCall> start = calls.reversed().stream()
+                    .dropWhile(call -> call.name().equals("munmap"))
+                    .toList()
+                    .reversed();
+            Mismatch refitted = replay(state -> {
+                state.run(start);
+                state.unmapAll();
+            });
+            if (refitted != null && refitted.calls.size() < best.calls.size()) {
+                failure = refitted;
             }
         }
-        return false;
+        if (failure != null) {
+            best = failure;
+        }
+        return failure != null;
+    }
+
+    /** The failure of a new instance, if that has the same problem. */
+    private @Nullable Mismatch replay(Consumer<SideBySide> work) {
+        if (hasHung) {
+            return null;
+        }
+        TimedRun run = new TimedRun(contract.timeLimit());
+        try {
+            run.await(() -> work.accept(run.adopt(new SideBySide(contract.boot()))));
+            return null;
+        } catch (Mismatch failure) {
+            hasHung = failure.problem.equals(TimedRun.HANG);
+            return failure.problem.equals(best.problem) ? failure : null;
+        }
     }
 }

@@ -34,33 +34,30 @@ public interface MemoryContract {
     /** A new instance, which shares no state with earlier ones. Each chain boots one, and closes it. */
     Memory boot();
 
-    /** The wall-clock time after which the calls of one action count as an endless loop: by default a minute. */
+    /** The wall-clock time after which a chain counts as an endless loop: by default a minute. */
     default Duration timeLimit() {
         return Duration.ofMinutes(1);
     }
 
-    /**
-     * The property. jqwik does not shrink it, since one action can be dozens of calls: {@code CallShrinker} does.
-     *
-     * @throws Exception if {@link #boot} or {@link Memory#close} throws it
-     */
+    /** The property. jqwik does not shrink it, since one action can be dozens of calls: {@code CallShrinker} does. */
     @API(status = API.Status.INTERNAL, since = "5.0")
     @Property(shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.PREVIOUS_SEED)
     @OwnChains
     @AddLifecycleHook(MemoryReport.class)
-    default void followsTheSpecification(@ForAll("memoryChains") ActionChain<SideBySide> chain) throws Exception {
-        try (AutoCloseable _ = () -> chain.finalState().ifPresent(SideBySide::close)) {
-            SideBySide state = chain.run();
-            state.readBackAndUnmap();
-            MemoryReport.count(state);
-        }
+    default void followsTheSpecification(@ForAll("memoryChains") ActionChain<SideBySide> chain) {
+        TimedRun run = new TimedRun(timeLimit());
+        MemoryReport.count(run.await(() -> {
+            SideBySide state = chain.peek(run::adopt).run();
+            state.readBack();
+            state.unmapAll();
+        }));
     }
 
     /** The chains of the property. */
     @API(status = API.Status.INTERNAL, since = "5.0")
     @Provide
     default Arbitrary<ActionChain<SideBySide>> memoryChains() {
-        return MemoryActions.chains(() -> SideBySide.boot(this));
+        return MemoryActions.chains(() -> new SideBySide(boot()));
     }
 
     /**

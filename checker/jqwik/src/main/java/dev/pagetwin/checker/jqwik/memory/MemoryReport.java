@@ -43,7 +43,7 @@ final class MemoryReport implements AroundPropertyHook {
         lines.add("try (Memory memory = boot()) {");
         shrunk.statements.forEach(statement -> lines.add("    " + statement));
         lines.add("}");
-        if (shrunk == failure && !failure.problem.equals(SideBySide.HANG)) {
+        if (shrunk == failure && !failure.problem.equals(TimedRun.HANG)) {
             lines.add("// These calls did not fail again. Look for state that instances share.");
         }
         AssertionError error = new AssertionError(String.join(System.lineSeparator(), lines), shrunk.getCause());
@@ -104,8 +104,9 @@ final class MemoryReport implements AroundPropertyHook {
         public String toString() {
             String text = String.format(
                     Locale.ROOT,
-                    "%,d chains, %,d under memory pressure, %,d calls",
+                    "%,d %s, %,d under memory pressure, %,d calls",
                     chains,
+                    chains == 1 ? "chain" : "chains",
                     chainsUnderPressure,
                     calls);
             List<String> checks = Stream.of(SideBySide.LEAKS, SideBySide.BLOCKS)

@@ -8,20 +8,18 @@ import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.MemorySpecification;
 import dev.pagetwin.spec.memory.MemorySpecification.Page;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The state of a chain: an implementation and the specification. Both get each call, and must answer alike. */
-public final class SideBySide implements AutoCloseable {
+public final class SideBySide {
     /** The bytes that most accesses use, so that they meet: in the first, a middle and the last granule. */
     static final List<Integer> OFFSETS = List.of(0, 129 * Memory.GRANULE + 5, Memory.PAGE - 1);
 
@@ -29,10 +27,10 @@ public final class SideBySide implements AutoCloseable {
     static final String LEAKS = "leaks";
     static final String BLOCKS = "contpte blocks";
 
-    static final String HANG = "a call does not return";
+    /** The problem of a mismatch. */
+    static final String LEAK = "memory leaks";
 
-    private final TimedThread thread;
-    private final Memory memory;
+    final Memory memory;
     final MemorySpecification specification;
     final Set<Feature> lacks;
     final int contPtes;
@@ -46,17 +44,7 @@ public final class SideBySide implements AutoCloseable {
 
     private final List<Object> outcomes = Collections.synchronizedList(new ArrayList<>());
 
-    static SideBySide boot(MemoryContract contract) {
-        TimedThread thread = new TimedThread(contract.timeLimit());
-        CompletableFuture<SideBySide> booted = new CompletableFuture<>();
-        thread.run(
-                () -> booted.complete(new SideBySide(contract.boot(), thread)),
-                finding -> new AssertionError("boot() does not return: " + finding));
-        return booted.join();
-    }
-
-    private SideBySide(Memory memory, TimedThread thread) {
-        this.thread = thread;
+    SideBySide(Memory memory) {
         this.memory = memory;
         specification = new MemorySpecification(memory.limits());
         lacks = memory.lacks();
@@ -70,16 +58,14 @@ public final class SideBySide implements AutoCloseable {
 
     /** @throws Mismatch if the implementation is wrong */
     void run(List<MemoryCall> next) {
-        thread.run(() -> next.forEach(this::runAndCheck), finding -> mismatch(HANG, null, finding));
+        for (MemoryCall call : next) {
+            compare(call);
+            checkBlocks();
+            checkLeaks();
+        }
         if (!reached.contains(PRESSURE) && differentPages() > memory.limits().ram()) {
             reached.add(PRESSURE);
         }
-    }
-
-    private void runAndCheck(MemoryCall call) {
-        compare(call);
-        checkBlocks();
-        checkLeaks();
     }
 
     private void compare(MemoryCall call) {
@@ -140,7 +126,7 @@ public final class SideBySide implements AutoCloseable {
         String check = "MemoryContract.expect(0, memory.inUse().orElseThrow());";
         long inUse = ask("inUse", () -> check, () -> memory.inUse().orElseThrow());
         if (inUse != 0) {
-            throw mismatch("memory leaks", check, "expected 0, found " + inUse);
+            throw mismatch(LEAK, check, "expected 0, found " + inUse);
         }
         if (reached.contains("mmap")) {
             reached.add(LEAKS);
@@ -168,35 +154,34 @@ public final class SideBySide implements AutoCloseable {
                 .count();
     }
 
-    /** Ends a chain. To read everything after each call would leave nothing in swap. */
-    void readBackAndUnmap() {
-        List<MemoryCall> ending = new ArrayList<>();
+    /** Only at the end of a chain: to read everything after each call would leave nothing in swap. */
+    void readBack() {
+        List<MemoryCall> reads = new ArrayList<>();
         if (!specification.swapIsOn()) {
-            ending.add(MemoryCall.of("swapon"));
+            reads.add(MemoryCall.of("swapon"));
         }
         for (int pid : specification.pids()) {
-            Map<Integer, Page> pages = specification.pagesOf(pid);
-            pages.forEach((number, page) -> ending.addAll(readsOf(pid, number, page)));
-            for (int first : pages.keySet()) {
-                if (!pages.containsKey(first - 1)) {
+            specification.pagesOf(pid).forEach((number, page) -> reads.addAll(readsOf(pid, number, page)));
+        }
+        run(reads);
+    }
+
+    /** Brings a leak to light. */
+    void unmapAll() {
+        List<MemoryCall> munmaps = new ArrayList<>();
+        for (int pid : specification.pids()) {
+            Set<Integer> pages = specification.pagesOf(pid).keySet();
+            for (int first : pages) {
+                if (!pages.contains(first - 1)) {
                     int length = 1;
-                    while (pages.containsKey(first + length)) {
+                    while (pages.contains(first + length)) {
                         length++;
                     }
-                    ending.add(MemoryCall.of("munmap", pid, first, length));
+                    munmaps.add(MemoryCall.of("munmap", pid, first, length));
                 }
             }
         }
-        run(ending);
-    }
-
-    @Override
-    public void close() {
-        try {
-            thread.run(memory::close, finding -> new AssertionError("close() does not return: " + finding));
-        } finally {
-            thread.end();
-        }
+        run(munmaps);
     }
 
     private List<MemoryCall> readsOf(int pid, int number, Page page) {
@@ -218,7 +203,7 @@ public final class SideBySide implements AutoCloseable {
     }
 
     /** @param check the Java statement that fails, unless that is the last call */
-    private Mismatch mismatch(String problem, @Nullable String check, String finding) {
+    Mismatch mismatch(String problem, @Nullable String check, String finding) {
         List<MemoryCall> callsSoFar = List.copyOf(calls);
         List<String> java = new ArrayList<>();
         for (int i = 0; i < callsSoFar.size(); i++) {
@@ -236,20 +221,20 @@ public final class SideBySide implements AutoCloseable {
     /** The frames of those PTEs of an aligned block that have the contiguous bit. */
     record Block(List<OptionalInt> frames) {
         static Block read(Memory memory, int pid, int first) {
+            OptionalInt[] frames = new OptionalInt[memory.contPtes()];
             int pagesLeft = memory.limits().pages() - first;
-            return new Block(IntStream.range(0, memory.contPtes())
-                    .mapToObj(i -> i < pagesLeft ? memory.contiguousFrame(pid, first + i) : OptionalInt.empty())
-                    .toList());
+            Arrays.setAll(frames, i -> i < pagesLeft ? memory.contiguousFrame(pid, first + i) : OptionalInt.empty());
+            return new Block(Arrays.asList(frames));
         }
 
         boolean isWhole() {
-            if (frames.getFirst().isEmpty()) {
-                return frames.stream().allMatch(OptionalInt::isEmpty);
+            OptionalInt head = frames.getFirst();
+            for (int i = 1; i < frames.size(); i++) {
+                if (!frames.get(i).equals(head.isEmpty() ? head : OptionalInt.of(head.getAsInt() + i))) {
+                    return false;
+                }
             }
-            int head = frames.getFirst().getAsInt();
-            return head % frames.size() == 0
-                    && IntStream.range(0, frames.size())
-                            .allMatch(i -> frames.get(i).equals(OptionalInt.of(head + i)));
+            return head.orElse(0) % frames.size() == 0;
         }
 
         @Override

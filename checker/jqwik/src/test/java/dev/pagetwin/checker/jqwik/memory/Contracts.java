@@ -11,7 +11,7 @@ import java.util.Properties;
 import java.util.function.Supplier;
 
 /** Runs {@link MemoryContract} on jqwik's engine, as a user's build would. */
-public final class Contracts {
+final class Contracts {
     private static Supplier<? extends Memory> boot;
     private static Duration timeLimit;
 
@@ -40,7 +40,7 @@ public final class Contracts {
     }
 
     /** jqwik remembers a failure in {@code directory}. */
-    public static Jqwik.Result run(Class<?> contract, long seed, int chains, Path directory) {
+    static Jqwik.Result run(Class<?> contract, long seed, int chains, Path directory) {
         Properties original = (Properties) System.getProperties().clone();
         System.setProperty("pagetwin.seed", String.valueOf(seed));
         System.setProperty("pagetwin.tries", String.valueOf(chains));

@@ -31,6 +31,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -155,6 +156,7 @@ class MemoryContractTest {
 
     @ParameterizedTest
     @MethodSource("bugs")
+    @Tag("slow")
     void aBugIsShrunkToJavaThatFailsWithItAndPassesWithout(Bug bug) throws Exception {
         Jqwik.Result result = Contracts.run(() -> wrap(SMALL, bug.wrapper), 1, 1000, temp);
 
@@ -276,6 +278,7 @@ class MemoryContractTest {
     }
 
     @Test
+    @Tag("slow")
     void chainsMoveBlocksByOddDistancesAndPowersOfTwoAndResizeThem() {
         Set<String> moves = new TreeSet<>();
         Supplier<Memory> boot = () -> wrap(new Limits(3, 4096, 8, 8), call -> {
@@ -291,6 +294,7 @@ class MemoryContractTest {
     }
 
     @Test
+    @Tag("slow")
     void aCallThatNeverReturnsFailsAndItsInstanceIsClosed() {
         List<CompletableFuture<Object>> closings = new ArrayList<>();
         Supplier<Memory> boot = () -> {
