@@ -45,7 +45,7 @@ final class CallShrinker {
         } while (best != before);
     }
 
-    /** It takes many accesses to push a page out of RAM, but only one pageOut. */
+    /** One pageOut can replace the many accesses that push a page out of RAM. */
     private void replacePressureByPageOut() {
         Mismatch withPressure = best;
         List<MemoryCall> calls = new ArrayList<>();
@@ -179,7 +179,7 @@ final class CallShrinker {
     /** Keeps the calls as the best so far if they have the same problem. */
     private boolean stillFails(List<MemoryCall> calls) {
         Mismatch failure = replay(state -> state.run(calls));
-        if (failure == null && best.problem.equals(SideBySide.LEAK)) {
+        if (failure == null && best.problem.equals(SideBySide.LEAK_PROBLEM)) {
             // A leak shows only when nothing is mapped, and the last munmaps may no longer fit.
             List<MemoryCall> start = calls.reversed().stream()
                     .dropWhile(call -> call.name().equals("munmap"))

@@ -60,8 +60,12 @@ record MemoryCall(String name, List<Object> arguments) {
         for (int i = 0; i < values.length; i++) {
             values[i] = arguments.get(i) instanceof Pointer pointer ? pointer.value() : arguments.get(i);
         }
+        Method method = METHODS.get(name);
+        if (method == null) {
+            throw new IllegalStateException("Memory has no method " + name);
+        }
         try {
-            Object result = Objects.requireNonNull(METHODS.get(name)).invoke(memory, values);
+            Object result = method.invoke(memory, values);
             return result == null ? DONE : result;
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof Memory.Refused refused) {

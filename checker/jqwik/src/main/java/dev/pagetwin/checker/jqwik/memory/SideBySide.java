@@ -27,8 +27,7 @@ public final class SideBySide {
     static final String LEAKS = "leaks";
     static final String BLOCKS = "contpte blocks";
 
-    /** The problem of a mismatch. */
-    static final String LEAK = "memory leaks";
+    static final String LEAK_PROBLEM = "memory leaks";
 
     final Memory memory;
     final MemorySpecification specification;
@@ -36,7 +35,7 @@ public final class SideBySide {
     final int contPtes;
     final boolean countsUse;
 
-    /** The names of the calls that have succeeded, the reasons of refusals, and the three constants above. */
+    /** The names of the calls that have succeeded, the reasons of refusals, and PRESSURE, LEAKS and BLOCKS. */
     final Set<String> reached = new HashSet<>();
 
     /** Another thread reads the calls and their right outcomes when a call hangs. */
@@ -126,7 +125,7 @@ public final class SideBySide {
         String check = "MemoryContract.expect(0, memory.inUse().orElseThrow());";
         long inUse = ask("inUse", () -> check, () -> memory.inUse().orElseThrow());
         if (inUse != 0) {
-            throw mismatch(LEAK, check, "expected 0, found " + inUse);
+            throw mismatch(LEAK_PROBLEM, check, "expected 0, found " + inUse);
         }
         if (reached.contains("mmap")) {
             reached.add(LEAKS);
