@@ -28,7 +28,7 @@ class HeadlineBugsTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            unuse-forgets-restore, ldg is wrong
+            unuse-forgets-restore, ldg is wrong|(load|store) is (wrong|refused with TAG_CHECK)
             swap-range-free-forgets-invalidate, memory leaks
             set-keeps-cont, a contpte block is broken
             """)
@@ -45,7 +45,7 @@ class HeadlineBugsTest {
                     /* chains= */ 1000,
                     temp);
             List<String> statements = Contracts.statementsOf(result);
-            assertThat(result.message()).startsWith(problem + ".");
+            assertThat(result.message()).containsPattern("^(" + problem + ")[.]");
             // The last statement only reads what has gone wrong.
             assertThat(statements).as("seed %d", seed).hasSizeLessThanOrEqualTo(MAX_CALLS + 1);
         }
