@@ -34,6 +34,7 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
+import org.opentest4j.TestAbortedException;
 
 /** Runs one property on jqwik's engine, as a user's build would. */
 public final class Jqwik {
@@ -61,6 +62,11 @@ public final class Jqwik {
                 if (id.isTest()) {
                     results.add(result);
                 }
+            }
+
+            @Override
+            public void executionSkipped(TestIdentifier id, String reason) {
+                results.add(TestExecutionResult.aborted(new TestAbortedException(reason)));
             }
 
             @Override
