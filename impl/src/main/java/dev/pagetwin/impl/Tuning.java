@@ -1,6 +1,7 @@
 package dev.pagetwin.impl;
 
 import dev.pagetwin.spec.id.Cpu;
+import org.apiguardian.api.API;
 
 /**
  * Kernel configuration options.
@@ -10,6 +11,7 @@ import dev.pagetwin.spec.id.Cpu;
  * @param claim the reservation policy for dynamic tag storage
  * @param cpu the CPU
  */
+@API(status = API.Status.EXPERIMENTAL, since = "5.0")
 public record Tuning(boolean slotCache, boolean syncDevice, Claim claim, Cpu cpu) {
     /** A configuration with the default CPU. */
     public Tuning(boolean slotCache, boolean syncDevice, Claim claim) {

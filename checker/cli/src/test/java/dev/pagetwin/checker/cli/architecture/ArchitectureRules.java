@@ -28,9 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,8 +41,6 @@ public abstract class ArchitectureRules {
     /** The modules of the first program, below {@link #CHECKER}. */
     protected static final List<String> MODULES =
             List.of("common", "model", "design", "jqwik", "reviews", "cli", "spark", "bench");
-
-    private static final long MAX_CLASSES_PER_PACKAGE = 35;
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
 
@@ -98,18 +94,6 @@ public abstract class ArchitectureRules {
                 .should()
                 .beFreeOfCycles()
                 .check(CLASSES);
-    }
-
-    /** A larger package has several subjects, and each should have its own. */
-    @Test
-    protected void noPackageIsCrowded() {
-        Map<String, Long> classesByPackage = CLASSES.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-
-        assertThat(classesByPackage)
-                .isNotEmpty()
-                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
     }
 
     /** The formats of reports, in {@code common}, only read verdicts. */

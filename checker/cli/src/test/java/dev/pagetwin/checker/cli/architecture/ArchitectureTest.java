@@ -58,7 +58,7 @@ class ArchitectureTest extends ArchitectureRules {
     }
 
     @Test
-    void implDependsOnlyOnIdsAndPrimitiveCollections() {
+    void implDependsOnlyOnIdsMemoryAndPrimitiveCollections() {
         classes()
                 .that()
                 .resideInAPackage("dev.pagetwin.impl..")
@@ -67,10 +67,22 @@ class ArchitectureTest extends ArchitectureRules {
                 .resideInAnyPackage(
                         "dev.pagetwin.impl..",
                         "dev.pagetwin.spec.id",
+                        "dev.pagetwin.spec.memory",
                         "org.eclipse.collections..",
                         "org.apiguardian..",
                         "org.checkerframework..",
                         "java..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void implDoesNotUseTheSpecificationOfMemory() {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.pagetwin.impl..")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*[.]MemorySpecification.*")
                 .check(CLASSES);
     }
 
