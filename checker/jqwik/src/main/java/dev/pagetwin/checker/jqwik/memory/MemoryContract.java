@@ -46,11 +46,7 @@ public interface MemoryContract {
     @AddLifecycleHook(MemoryReport.class)
     default void followsTheSpecification(@ForAll("memoryChains") ActionChain<SideBySide> chain) {
         TimedRun run = new TimedRun(timeLimit());
-        MemoryReport.count(run.await(() -> {
-            SideBySide state = chain.peek(run::adopt).run();
-            state.readBack();
-            state.unmapAll();
-        }));
+        MemoryReport.count(run.await(() -> chain.peek(run::adopt).run().finish()));
     }
 
     /** The chains of the property. */

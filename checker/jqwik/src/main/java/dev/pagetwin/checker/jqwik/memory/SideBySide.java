@@ -153,7 +153,12 @@ public final class SideBySide {
                 .count();
     }
 
-    /** Only at the end of a chain: to read everything after each call would leave nothing in swap. */
+    /** Ends a chain. To read everything after each call would leave nothing in swap. */
+    public void finish() {
+        readBack();
+        unmapAll();
+    }
+
     void readBack() {
         List<MemoryCall> reads = new ArrayList<>();
         if (!specification.swapIsOn()) {

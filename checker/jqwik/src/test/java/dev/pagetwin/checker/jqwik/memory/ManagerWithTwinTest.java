@@ -1,12 +1,29 @@
 package dev.pagetwin.checker.jqwik.memory;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.TwinSteps;
+import dev.pagetwin.checker.model.twin.TwinSteps.Diverged;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
 import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.memory.Memory;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import net.jqwik.api.Example;
 import net.jqwik.api.Group;
 import net.jqwik.api.PropertyDefaults;
 
@@ -16,7 +33,50 @@ class ManagerWithTwinTest {
     private static final Config TINY = Config.ofFrames(8).withProcesses(3, 32).withSwap(32);
 
     private static Memory withTwin(Config config) {
-        return new Manager(config, new MteSlab(), AllocationPolicy.STORAGE_FIRST, Paths.REFERENCE, TwinSteps::new);
+        Memory manager =
+                new Manager(config, new MteSlab(), AllocationPolicy.STORAGE_FIRST, Paths.REFERENCE, TwinSteps::new);
+        return (Memory) Proxy.newProxyInstance(
+                Memory.class.getClassLoader(), new Class<?>[] {Memory.class}, (_, method, arguments) -> {
+                    try {
+                        return method.invoke(manager, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause() instanceof Diverged diverged
+                                ? new AssertionError(
+                                        "save this as a file, for pagetwin shrink:\n" + print(diverged), diverged)
+                                : e.getCause();
+                    }
+                });
+    }
+
+    private static String print(Diverged diverged) {
+        Minimal unshrunk = new Minimal(diverged.run().ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
+        return Counterexamples.print(Counterexample.ofFailingRun(
+                        "manager",
+                        "mte-slab",
+                        "manager",
+                        diverged.bounds(),
+                        Compare.STATE,
+                        diverged.run(),
+                        unshrunk,
+                        "the manager")
+                .withDescription(List.of("The steps of the manager."), /* newWhy= */ ""));
+    }
+
+    @Example
+    void aDivergenceIsAnOrdinaryCounterexample() throws CexException {
+        Reference bug = (Reference) SeededBugs.named("unuse-forgets-restore").design();
+        Memory memory = new Manager(TINY, new MteSlab(), AllocationPolicy.STORAGE_FIRST, bug.paths(), TwinSteps::new);
+        memory.mmap(0, 0, 1, Prot.RW, /* tagged= */ true);
+        memory.stg(0, Memory.pointer(0, 0, 7));
+        memory.pageOut(0, 0, 1);
+        Diverged diverged = catchThrowableOfType(Diverged.class, memory::swapoff);
+
+        Counterexample cex = Counterexamples.parse("manager.cex", print(diverged));
+
+        assertThat(TargetReplay.of(cex, bug, Compare.STATE).divergence().broken())
+                .contains("ProgramReadsItsTags");
+        assertThat(TargetReplay.of(cex, Reference.MTE, Compare.STATE).divergence())
+                .isNull();
     }
 
     @Group

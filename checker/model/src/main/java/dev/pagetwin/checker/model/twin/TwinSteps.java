@@ -50,6 +50,7 @@ public final class TwinSteps extends Steps {
     private static final int DATA_VALUES = 2;
 
     private final Twin twin;
+    private final LiveRun run;
 
     /** The first divergence. Its steps fail by themselves, without the manager. */
     public static final class Diverged extends RuntimeException {
@@ -76,6 +77,7 @@ public final class TwinSteps extends Steps {
     public TwinSteps(Kernel kernel) {
         super(kernel);
         twin = new Twin(boundsOf(kernel.geometry(), kernel.tuning()), kernel, Compare.STATE, RunObserver.NONE);
+        run = new LiveRun(twin);
     }
 
     private static Bounds boundsOf(Geometry geometry, Tuning tuning) {
@@ -110,10 +112,9 @@ public final class TwinSteps extends Steps {
     }
 
     private long take(Op op) {
-        Divergence divergence = twin.step(op);
-        if (divergence != null) {
-            Run run = new Run(List.copyOf(twin.ops()), List.copyOf(twin.results()), divergence);
-            throw new Diverged(twin.machine().bounds(), run);
+        run.take(op);
+        if (run.hasFailed()) {
+            throw new Diverged(twin.machine().bounds(), run.recorded());
         }
         return switch (twin.result()) {
             case Result.Rejected rejected -> ResultCode.rejected(rejected.reason());
