@@ -1,6 +1,7 @@
 #!/bin/bash
 # mutation.sh TARGET [OPTION...]: mutation analysis, with the line and branch coverage of the same tests.
 #   TARGET           impl, judged by the engine's runs; chains, impl judged by jqwik's chains alone;
+#                    manager, judged by the chains of Memory, and no part of the first two;
 #                    or spec, its operations and states, judged by the invariants alone
 #   --sample COUNT   draws so many mutants; default all. With 0, only the unmutated code is tested
 #   --seed SEED      of the draw; default 11

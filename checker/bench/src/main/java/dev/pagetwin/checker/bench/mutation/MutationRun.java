@@ -90,8 +90,9 @@ public final class MutationRun implements Callable<Integer> {
         return switch (targetName) {
             case "impl" -> new ImplTarget();
             case "chains" -> new ChainsTarget();
+            case "manager" -> new ManagerTarget();
             case "spec" -> new SpecTarget();
-            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl, chains or spec");
+            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl, chains, manager or spec");
         };
     }
 
