@@ -10,6 +10,7 @@ import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.manager.Manager.StorageUse;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.Memory.Refused;
@@ -41,6 +42,20 @@ class ManagerTest {
         assertThatThrownBy(call::run)
                 .isInstanceOfSatisfying(
                         Refused.class, refused -> assertThat(refused.reason()).isEqualTo(reason));
+    }
+
+    @Test
+    void theReadmesExample() {
+        Config config = Config.ofFrames(1024).withLargeFolios(4, 16).withLentTagStorage(32, 1);
+        Memory memory = new Manager(config);
+        long pointer = Memory.pointer(3, 0, 7);
+        memory.mmap(0, 0, 16, Prot.RW, true);
+        memory.stg(0, pointer);
+        memory.store(0, pointer, (byte) 42);
+        memory.pageOut(0, 0, 16);
+        memory.fork(0, 1);
+        assertThat(memory.load(1, pointer)).isEqualTo((byte) 42);
+        assertThatThrownBy(() -> memory.load(1, Memory.pointer(3, 0, 8))).hasMessageStartingWith("TAG_CHECK");
     }
 
     @Test
