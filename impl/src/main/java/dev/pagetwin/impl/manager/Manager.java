@@ -374,7 +374,9 @@ public final class Manager implements Memory {
         }
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
-        return OptionalLong.of(frames + config.slots() - parts.slots.freeCount() + leakedTags.size());
+        long framesAndSlots = frames + config.slots() - parts.slots.freeCount();
+        // Each buffer belongs to a frame or slot, so more of them are a leak.
+        return OptionalLong.of(Math.max(framesAndSlots, parts.bytes.buffersInUse()) + leakedTags.size());
     }
 
     @Override

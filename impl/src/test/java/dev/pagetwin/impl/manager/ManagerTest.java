@@ -132,6 +132,50 @@ class ManagerTest {
     }
 
     @Test
+    void pageOutSplitsOnlyAFolioThatReachesBeyondItsRange() {
+        Manager manager = new Manager(Config.ofFrames(16).withLargeFolios(2, 4));
+        fill(manager, 0, 16, /* tagged= */ true);
+        assertThat(manager.count(VmEvent.LARGE_FOLIO)).isEqualTo(4);
+
+        manager.pageOut(0, 4, 6);
+
+        assertThat(manager.count(VmEvent.SWAP_OUT)).isEqualTo(6);
+        assertThat(manager.count(VmEvent.SPLIT)).isOne();
+        assertThat(manager.contiguousFrame(0, 12)).isPresent();
+        assertFilled(manager, 0, 0, 16);
+        assertThat(manager.inUse()).as("no slot stays in use").hasValue(16);
+    }
+
+    @Test
+    void reclaimTakesAWholeFolioThatWasNotUsedSinceTheLastTurn() {
+        Manager manager = new Manager(Config.ofFrames(16).withLargeFolios(2, 4));
+        fill(manager, 0, 20, /* tagged= */ true);
+        assertFilled(manager, 0, 7, 1);
+        fill(manager, 20, 1, /* tagged= */ true);
+
+        assertThat(manager.count(VmEvent.SWAP_OUT)).isEqualTo(8);
+        assertThat(manager.count(VmEvent.SPLIT)).isZero();
+        assertFilled(manager, 0, 4, 4);
+        assertThat(manager.count(VmEvent.SWAP_IN)).isZero();
+    }
+
+    @Test
+    void aPageStaysWhereItIsIfTheDesignCannotSaveItsTagsForMigration() {
+        Manager manager = new Manager(Config.ofFrames(8).withCma(4).withSwap(0), new MteSwapTags() {
+            @Override
+            public boolean migrateOne(int mm, int va, long oldPte, int pfn) {
+                return mm == 0;
+            }
+        });
+        fill(manager, 0, 4, /* tagged= */ true);
+        manager.fork(0, 1);
+
+        assertRefused(Reason.NO_MEMORY, () -> manager.cmaAlloc(4));
+        assertFilled(manager, 0, 0, 4);
+        assertThat(manager.inUse()).hasValue(4);
+    }
+
+    @Test
     void lentTagStorageIsWonBackByMigration() {
         Manager manager = new Manager(LENDING);
         fill(manager, 0, 8, /* tagged= */ false);
