@@ -88,10 +88,8 @@ class RunStepsTest {
             mmap;bounds vas=2                      | 2 | settings come before
             """)
     void runsOrExplains(String lines, int code, String text, @TempDir Path directory) throws IOException {
-        expect(
-                code,
-                text,
-                CliRun.of("replay", Files.writeString(directory.resolve("a.steps"), lines.replace(';', '\n'))));
+        Path file = Files.writeString(directory.resolve("a.steps"), lines.replace(';', '\n'));
+        expect(code, text, CliRun.of("replay", file, "--out", directory));
     }
 
     @ParameterizedTest
