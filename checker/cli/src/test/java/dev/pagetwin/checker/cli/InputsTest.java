@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -120,6 +121,23 @@ class InputsTest {
         CliRun run = replay(temp);
         expect(run, ExitCode.BAD_INPUT, "b.stesp: FAIL", "c.cxe: REPRODUCED", "d.litmsu:1:1");
         assertThat(run.out() + run.err()).doesNotContain("README", "~");
+    }
+
+    @Test
+    void aMailOrLetterRunsWithAnySuffix() throws IOException {
+        String encoded = Base64.getMimeEncoder().encodeToString(stale().getBytes(StandardCharsets.UTF_8));
+        write("1700000000.M1.host", "Subject: a bug\nContent-Transfer-Encoding: base64\n\n" + encoded);
+        write("mail.txt", MAIL + stale());
+        write("letter", "Hello,\n\n" + stale());
+        write("thanks.txt", MAIL);
+        write("README.md", "For example:\n\n" + stale());
+        write("old-report", "KTAP version 1\n" + stale().replaceAll("(?m)^", "# "));
+        CliRun run = replay(temp);
+        expect(run, ExitCode.FAIL, "M1.host: FAIL", "mail.txt: FAIL", "letter: FAIL");
+        assertThat(run.out() + run.err()).doesNotContain("thanks", "README", "old-report");
+
+        Files.writeString(temp.resolve("windows.txt"), MAIL + stale(), StandardCharsets.UTF_16);
+        expect(replay(temp), ExitCode.BAD_INPUT, "windows.txt:1:1", "UTF-16");
     }
 
     @Test

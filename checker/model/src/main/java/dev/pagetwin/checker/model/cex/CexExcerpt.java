@@ -129,7 +129,8 @@ public record CexExcerpt(
         return -1;
     }
 
-    static boolean isIn(String text) {
+    /** Whether a counterexample begins anywhere in the text. */
+    public static boolean isIn(String text) {
         return !findHeaders(linesOf(text)).isEmpty();
     }
 

@@ -133,7 +133,8 @@ public record UserTests(
         }
         List<Path> files = new ArrayList<>();
         for (Path file : CexFiles.listTestsBelow(path, CexFiles.LITMUS)) {
-            if (CexFiles.hasSuffix(file, CexFiles.REPLAYED)) {
+            if (CexFiles.hasSuffix(file, CexFiles.REPLAYED)
+                    || (!CexFiles.hasSuffix(file, CexFiles.LITMUS) && CexFiles.holdsCounterexample(file))) {
                 unrun.skip(file.toString(), "a counterexample or step file needs replay");
             } else {
                 files.add(file);

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -49,6 +50,14 @@ public final class CexFiles {
 
     /** Copies that editors and patch leave behind. */
     private static final List<String> BACKUPS = List.of("~", "#", ".bak", ".orig");
+
+    /** Documents and sources, in which a counterexample is only an illustration. */
+    private static final List<String> QUOTING = List.of(".md", ".java");
+
+    /** KTAP, XML, HTML, JSON and C: pagetwin's reports and reproducers quote the counterexample of a failure. */
+    private static final Pattern REPORT_START = Pattern.compile("KTAP version|<[?!]|\\{|/[/*]");
+
+    private static final Pattern MAIL_FIELD = Pattern.compile("(?im)^(From|Subject): ");
 
     /** The part of a file with an unknown suffix that tells whether it is a test. */
     private static final int START_BYTES = 64 << 10;
@@ -251,9 +260,13 @@ public final class CexFiles {
      * @throws BadInput if the directory cannot be read, or has no such file
      */
     public static List<Path> listFilesBelow(Path directory, List<String> suffixes) {
-        return listTestsBelow(directory, suffixes).stream()
+        List<Path> files = listTestsBelow(directory, suffixes).stream()
                 .filter(file -> hasSuffix(file, suffixes) || Files.isDirectory(file))
                 .toList();
+        if (files.isEmpty()) {
+            throw hasNoFile(directory, suffixes);
+        }
+        return files;
     }
 
     /**
@@ -270,22 +283,35 @@ public final class CexFiles {
                             : ": no such directory"));
         }
         List<Path> tests = walk(directory).stream().filter(CexFiles::isTest).toList();
-        if (tests.stream().noneMatch(file -> hasSuffix(file, required) || Files.isDirectory(file))) {
-            List<String> named =
-                    required.stream().filter(suffix -> !MAILS.contains(suffix)).toList();
-            throw new BadInput(directory + ": has no " + String.join(" or ", named) + " file");
+        // No file of a maildir has a suffix.
+        boolean runsMails = required.containsAll(MAILS);
+        if (tests.stream()
+                .noneMatch(file -> hasSuffix(file, required)
+                        || Files.isDirectory(file)
+                        || (runsMails && holdsCounterexample(file)))) {
+            throw hasNoFile(directory, required);
         }
         return tests;
     }
 
+    private static BadInput hasNoFile(Path directory, List<String> suffixes) {
+        List<String> named =
+                suffixes.stream().filter(suffix -> !MAILS.contains(suffix)).toList();
+        return new BadInput(directory + ": has no " + String.join(" or ", named) + " file");
+    }
+
     private static boolean isTest(Path file) {
-        if (!hasSuffix(file, MAILS)) {
-            return hasSuffix(file, REPLAYED)
-                    || hasSuffix(file, LITMUS)
-                    || hasSuffix(file, MISNAMED)
-                    || Files.isDirectory(file)
-                    || (!hasSuffix(file, BACKUPS) && beginsLikeTest(file));
+        if (hasSuffix(file, MAILS)) {
+            return mailHasTest(file);
         }
+        return hasSuffix(file, REPLAYED)
+                || hasSuffix(file, LITMUS)
+                || hasSuffix(file, MISNAMED)
+                || Files.isDirectory(file)
+                || (!hasSuffix(file, BACKUPS) && !hasSuffix(file, QUOTING) && holdsTest(file));
+    }
+
+    private static boolean mailHasTest(Path file) {
         try {
             Input mail = readUnparsed(file);
             boolean hasCounterexample = !mail.excerpts().isEmpty();
@@ -297,12 +323,42 @@ public final class CexFiles {
         }
     }
 
-    /** A mistyped suffix must not drop a test. */
-    private static boolean beginsLikeTest(Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
-            return CexExcerpt.beginsLikeTest(InputText.decode(in.readNBytes(START_BYTES)));
-        } catch (IOException _) {
+    /** Whether the content is a test, or a mail or letter with one. The suffix may be anything. */
+    public static boolean holdsTest(Path file) {
+        return CexExcerpt.beginsLikeTest(startOf(file)) || holdsCounterexample(file);
+    }
+
+    /** Also true of a mail whose test {@code replay} would refuse by name. */
+    public static boolean holdsCounterexample(Path file) {
+        String start = startOf(file);
+        if (start.startsWith("\ufffd\ufffd")) {
+            // The byte order mark of UTF-16, in which Windows may save a mail.
+            return CexExcerpt.isIn(start.replace("\0", ""));
+        }
+        if (start.isEmpty()
+                || start.contains("\0")
+                || REPORT_START.matcher(start).lookingAt()) {
             return false;
+        }
+        if (MAIL_FIELD.matcher(start).find()) {
+            return mailHasTest(file);
+        }
+        try {
+            return !readUnparsed(file).excerpts().isEmpty();
+        } catch (BadInput _) {
+            return CexExcerpt.isIn(start);
+        }
+    }
+
+    /** Empty for a file that cannot be read, and for a pipe or device, whose data a look would consume. */
+    private static String startOf(Path file) {
+        if (!Files.isRegularFile(file)) {
+            return "";
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return InputText.decode(in.readNBytes(START_BYTES));
+        } catch (IOException _) {
+            return "";
         }
     }
 
