@@ -120,6 +120,27 @@ class UsersFilesTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"--junit-xml", "--ktap", "--sarif", "--record-baseline"})
+    void aTestWithAnySuffixIsRefusedAsAnOutput(String option) throws IOException {
+        String cex = Files.readString(SeededBugs.named(BUG).file());
+        for (String text : List.of("Subject: a bug\n\n" + cex, "Hello,\n" + cex, "mmap\nfault\n")) {
+            Path file = Files.writeString(temp.resolve("a.txt"), text);
+            CliRun result = CliRun.of("replay", option, file, BUG);
+            assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(result.err()).hasLineCount(1).contains("a.txt: holds a test");
+            assertThat(file).hasContent(text);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--junit-xml", "--ktap", "--sarif", "--record-baseline"})
+    void theReportOfAFailureIsReplaced(String option) {
+        Path report = temp.resolve("report");
+        int code = explore(option, report).code();
+        assertThat(explore(option, report).code()).isEqualTo(code).isNotEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "check --design nonsense",

@@ -98,7 +98,8 @@ public final class FileArguments {
     /**
      * Checks the named outputs, before the command starts.
      *
-     * @throws BadInput if an output is one of the {@link Inputs} or named like one, or two outputs are one file
+     * @throws BadInput if an output is one of the {@link Inputs}, is named like one or holds a test, or two outputs are
+     *     one file
      */
     public void checkOutputs() {
         Map<String, Path> earlier = new LinkedHashMap<>();
@@ -112,6 +113,9 @@ public final class FileArguments {
                         || (CexFiles.hasSuffix(file, C_SOURCES) && !option.equals("--c"))) {
                     // In "--ktap *.cex", the report's name was forgotten.
                     throw new BadInput(option + " " + file + ": is named like a test or a source; name another file");
+                }
+                if (CexFiles.holdsTest(file)) {
+                    throw new BadInput(option + " " + file + ": holds a test; name another file");
                 }
                 earlier.forEach((other, otherFile) -> {
                     if (Inputs.isSameFile(file, otherFile) && !AtomicFile.isSpecial(file)) {
