@@ -318,6 +318,7 @@ class ExampleTest {
         assertThat(CliRun.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split", "--strict", "--out", temp)
                         .code())
                 .isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of("replay", temp, "--design=mte-2020-fixed").code()).isEqualTo(ExitCode.FAIL);
     }
 
     @Test

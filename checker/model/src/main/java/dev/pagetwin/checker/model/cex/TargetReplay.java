@@ -46,7 +46,11 @@ public record TargetReplay(
         Bounds bounds =
                 cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
         // Only PROGRESS checks after each step that calls can finish and memory can be freed. Keep it if recorded.
-        Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
+        // Likewise, what --strict has found in this design would pass unfixed under a laxer comparison.
+        boolean wasFoundStrictly = cex.compare() == Compare.STATE
+                && cex.bug() == null
+                && cex.design().equals(DesignField.of(design));
+        Compare effectiveCompare = cex.compare() == Compare.PROGRESS || wasFoundStrictly ? cex.compare() : compare;
         LiveRun run;
         try {
             run = LiveRun.boot(bounds, design, effectiveCompare)
