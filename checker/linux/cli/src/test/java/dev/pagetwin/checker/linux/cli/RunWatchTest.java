@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -47,9 +48,10 @@ class RunWatchTest {
         return new Object[] {"--patch=series.mbox", "--out=new", "--threads=1", root.resolve("tests")};
     }
 
-    private String watch() throws InterruptedException {
+    private String watch(Object... more) throws InterruptedException {
+        Object[] options = Stream.concat(Stream.of(options()), Stream.of(more)).toArray();
         System.setProperty(FakeLinux.PATH_PROPERTY, linux.path());
-        watching = new Watching(LinuxCli.line(linux.line(root, "run", options())));
+        watching = new Watching(LinuxCli.line(linux.line(root, "run", options)));
         return watching.next();
     }
 
@@ -117,6 +119,17 @@ class RunWatchTest {
         assertThat(guests()).isEmpty();
         assertThat(save("linux/mm/bug.c", FakeLinux.seed("warning other_bug on munmap len=5") + "\n"))
                 .contains("a.litmus", "other_bug");
+    }
+
+    @Test
+    void aSavedTestThatPassesHidesNoOtherFailure() throws Exception {
+        write("tests/a.litmus", "mmap\nmunmap len=5");
+        write("tests/b.litmus", "mmap");
+        write("series.mbox", FakeLinux.patch("mm: unmap", "munmap", FakeLinux.seed("panic new_bug on munmap len=5")));
+        assertThat(watch("--ktap=" + root.resolve("ktap"))).contains("FAIL");
+        assertThat(save("tests/b.litmus", "mmap len=2")).containsSubsequence("PASS", "FAIL");
+        assertThat(watching.interrupt()).isEqualTo(ExitCode.FAIL);
+        assertThat(root.resolve("ktap")).content().contains("not ok", "new_bug", "b.litmus");
     }
 
     @Test

@@ -36,11 +36,8 @@ public final class Watch {
     private final ToIntFunction<List<Path>> runTests;
     private final Runnable closeKernel;
 
-    /**
-     * The tests whose last run gave no result because of an error, such as a syntax error in a test. They are run again
-     * after the next save.
-     */
-    private final Set<Path> testsWithoutResult = new HashSet<>();
+    /** The tests whose last run did not pass as a whole. Its exit code does not tell which of them is the cause. */
+    private final Set<Path> unsettledTests = new HashSet<>();
 
     private int exitCode = ExitCode.INCONCLUSIVE;
 
@@ -68,7 +65,7 @@ public final class Watch {
             saves.start();
             runArguments(inputs.tests(), saves.tests());
             for (Saves.Changes changes = await(saves); changes != null; changes = await(saves)) {
-                runAfterSave(changes, saves.tests());
+                runAfterSave(changes, inputs.tests(), saves.tests());
             }
         }
         return exitCode;
@@ -89,33 +86,27 @@ public final class Watch {
     }
 
     /**
-     * Runs tests after a save. It first retries the tests that gave no result last time, and then runs the tests that
-     * the save affects. These are two separate runs, because a test that does not build ends a whole run with an error,
-     * and would hide the result of the test that the user has just saved.
+     * Runs the tests that a save affects. If another test may still fail, all tests follow, so that the exit code and
+     * the reports have that failure. These are two separate runs, because a test that does not build ends a whole run
+     * with an error, and would hide the result of the test that the user has just saved.
      */
-    private void runAfterSave(Saves.Changes changes, List<Path> allTests) {
+    private void runAfterSave(Saves.Changes changes, List<Path> arguments, List<Path> allTests) {
+        List<Path> saved = changes.tests();
         boolean kernelHasChanged = !changes.kernelFiles().isEmpty();
+        printLine("");
+        printLine("watch: " + abbreviate(kernelHasChanged ? changes.kernelFiles() : saved) + " changed");
         if (kernelHasChanged) {
             closeKernel.run();
+        } else if (!saved.containsAll(allTests)) {
+            runArguments(/* arguments= */ saved, saved);
+            boolean wasInterrupted = command.stop().shouldStop() && exitCode != ExitCode.PASS;
+            if (wasInterrupted || saved.containsAll(unsettledTests)) {
+                return;
+            }
+            printLine("watch: an earlier run did not pass, so all tests run");
         }
-        List<Path> affectedTests = kernelHasChanged ? allTests : changes.tests();
-        List<Path> testsToRetry = allTests.stream()
-                .filter(test -> testsWithoutResult.contains(test) && !affectedTests.contains(test))
-                .toList();
-        printLine("");
-        if (!testsToRetry.isEmpty()) {
-            printLine("watch: " + abbreviate(testsToRetry) + " had no result yet");
-            run(testsToRetry);
-        }
-        if (!affectedTests.isEmpty() && !command.stop().shouldStop()) {
-            printLine("watch: " + abbreviate(kernelHasChanged ? changes.kernelFiles() : affectedTests) + " changed");
-            run(affectedTests);
-        }
-    }
-
-    /** Runs tests that are named one by one, so that there is no directory to expand. */
-    private void run(List<Path> tests) {
-        runArguments(/* arguments= */ tests, tests);
+        unsettledTests.clear();
+        runArguments(arguments, allTests);
     }
 
     /**
@@ -131,13 +122,16 @@ public final class Watch {
         try {
             int code = runTests.applyAsInt(arguments);
             exitCode = errors.isEmpty() ? code : ExitCode.BAD_INPUT;
-            tests.forEach(testsWithoutResult::remove);
         } catch (BadInput | SetupException | Unsupported e) {
             exitCode = e instanceof Unsupported ? ExitCode.INCONCLUSIVE : ExitCode.BAD_INPUT;
             String.valueOf(e.getMessage()).lines().forEach(errors::add);
-            testsWithoutResult.addAll(tests);
             List<String> args = command.commandLine().getParseResult().originalArgs();
             Reports.writeWithoutResult(args.toArray(String[]::new), String.valueOf(e.getMessage()));
+        }
+        if (exitCode == ExitCode.PASS) {
+            tests.forEach(unsettledTests::remove);
+        } else {
+            unsettledTests.addAll(tests);
         }
         command.out().flush();
         errors.forEach(error -> printLine("pagetwin: " + error));
