@@ -237,7 +237,8 @@ class CheckLinuxTest {
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
         assertThat(result.words())
-                .doesNotContain("known", "old_bug", "skipped")
+                .containsPattern("known \\d failures? not blamed on the series")
+                .doesNotContain("old_bug", "skipped")
                 .containsPattern("raced in [1-9]\\d* states");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
@@ -43,6 +44,11 @@ public final class ExcusedFailureNotes {
                 titles.computeIfAbsent(known.rule(), _ -> new LinkedHashSet<>())
                         .add(bug.signature().title());
             }
+        }
+        long count = titles.values().stream().flatMap(Set::stream).distinct().count();
+        if (count > 0 && !summary.patchTitle().isEmpty()) {
+            // If the series passes, the terminal leaves out most of the names.
+            summary.note(Topic.KNOWN, Phrases.count(count, "failure") + " not blamed on the series");
         }
         titles.forEach((rule, excused) -> {
             Relevance relevance = EFFECTS_OF_PATCH.contains(rule) ? Relevance.THIS_RUN : Relevance.BACKGROUND;

@@ -312,6 +312,7 @@ class KernelSummaryTest {
                 .writeFileAndSummarise(context(), false);
         String terminal = String.join("\n", result.summary());
         assertThat(terminal).contains("other-settings");
+        assertThat(terminal.contains("1 failure not blamed on the series")).isEqualTo(!patch.isEmpty());
         for (String background : List.of("same-on-base", "leaks of saved tags")) {
             assertThat(terminal.contains(background)).isEqualTo(shown);
             assertThat(out.resolve("pagetwin-report.txt")).content().contains(background);
