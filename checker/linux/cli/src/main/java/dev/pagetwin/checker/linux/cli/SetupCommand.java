@@ -74,7 +74,8 @@ final class SetupCommand extends Command {
     @Option(
             names = "--tree",
             paramLabel = "DIR",
-            description = "Instead of a kernel, unpack Debian's source tree of one --kernel (default: 6.12) as DIR.")
+            description =
+                    "Instead of a kernel, unpack Debian's source tree of one --kernel (default: 6.12) as a new DIR.")
     private @Nullable Path tree;
 
     @Mixin

@@ -49,6 +49,20 @@ class LitmusInputsTest {
         assertThat(LinuxCli.of("run", temp).code()).isEqualTo(ExitCode.FAIL);
     }
 
+    @Test
+    void aMailAmongLitmusTestsIsNamed() throws IOException {
+        Files.writeString(temp.resolve("a.litmus"), TEST);
+        Files.writeString(temp.resolve("mail.txt"), "Subject: a bug\n\ncex syscalls 1\n");
+        assertThat(LinuxCli.of("run", temp).words()).contains("a.litmus: PASS", "mail.txt: SKIP");
+    }
+
+    @Test
+    void setupRefusesATreeThatExists() {
+        CliRun run = LinuxCli.of("setup", "--tree", temp);
+        assertThat(run.err()).contains("exists, expected the name of a new directory");
+        assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
