@@ -841,6 +841,23 @@ public final class StoreDesigns {
         final NeverEmpty part = new NeverEmpty();
     }
 
+    /** Has an invariant in an object that exists only while tags are saved. */
+    public static class InvariantInLaterPart extends Mapped {
+        final Map<Integer, NeverEmpty> parts = new HashMap<>();
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            parts.put(slot, new NeverEmpty());
+            return super.add(slot, tags);
+        }
+
+        @Override
+        void release(int slot) {
+            parts.remove(slot);
+            super.release(slot);
+        }
+    }
+
     /** Counts its saves in a byte, which multiplies the states by 256. */
     public static class CountsInByte extends Mapped {
         byte saves;

@@ -99,9 +99,10 @@ class HiddenBugsTest {
                 .contains("native memory");
     }
 
-    @Test
-    void anInvariantOfAPartIsNotDropped() throws Exception {
-        assertThat(design("InvariantInPart").scope().untestedParts())
+    @ParameterizedTest
+    @CsvSource({"InvariantInPart", "InvariantInLaterPart"})
+    void anInvariantOfAPartIsNotDropped(String name) throws Exception {
+        assertThat(design(name).scope().untestedParts())
                 .singleElement()
                 .asString()
                 .startsWith("@Always NeverEmpty.hasTags is never called");

@@ -77,8 +77,11 @@ public final class Inspector {
         if (bytecode.hooksMayCall(NATIVE_ALLOCATIONS) && !leakCheck.canReport()) {
             faults.add("leaks of native memory cannot be seen; use Arena.ofAuto(), or count it in a leakedTags");
         }
-        faults.addAll(always.neverCalledInPartsOf(sample));
-        faults.addAll(sometimes.neverCalledInPartsOf(sample));
+        // An object that a hook creates may be gone again at every empty state, so ask the code.
+        List<Class<?>> mayBeCreated =
+                userClasses.stream().filter(bytecode::mayCreate).toList();
+        faults.addAll(always.neverCalledInPartsOf(sample, mayBeCreated));
+        faults.addAll(sometimes.neverCalledInPartsOf(sample, mayBeCreated));
     }
 
     /**

@@ -113,9 +113,12 @@ final class PropertyMethods {
         return results;
     }
 
-    /** A message for each property of an object that the design holds, unless the design has one of that name. */
-    List<String> neverCalledInPartsOf(Object design) {
-        Set<Class<?>> parts = new HashSet<>();
+    /**
+     * A message for each property of an object that the design holds or may create, unless the design has one of that
+     * name.
+     */
+    List<String> neverCalledInPartsOf(Object design, List<Class<?>> mayBeCreated) {
+        Set<Class<?>> parts = new HashSet<>(mayBeCreated);
         ReflectedClasses.fields(design.getClass())
                 .forEach(field -> ObjectGraph.walk(design, field, part -> parts.add(part.getClass())));
         Set<String> called = methods.values().stream().map(Method::getName).collect(Collectors.toSet());

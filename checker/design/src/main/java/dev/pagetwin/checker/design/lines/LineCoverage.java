@@ -65,6 +65,9 @@ public final class LineCoverage {
     /** The signatures that the hooks may call. */
     private final Set<String> calledByHooks = new HashSet<>();
 
+    /** The internal names of the classes of which the reachable code creates instances. */
+    private final Set<String> instantiated = new HashSet<>();
+
     /** Messages about class files that could not be read or instrumented. */
     private final List<String> problems = new ArrayList<>();
 
@@ -88,6 +91,7 @@ public final class LineCoverage {
             method.allCallees().forEach(callee -> calledSignatures.add(callee.signature()));
         }
         findCallsOfHooks();
+        instantiated.addAll(code.instantiated());
         code.classes().forEach(this::instrument);
     }
 
@@ -170,6 +174,10 @@ public final class LineCoverage {
     /** Like {@link #mayCall}, but leaves out overridden methods, and those that only the checker calls. */
     public synchronized boolean hooksMayCall(String signature) {
         return calledByHooks.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
+    }
+
+    public synchronized boolean mayCreate(Class<?> type) {
+        return instantiated.contains(type.getName().replace('.', '/'));
     }
 
     /** The design's own classes that its code can reach. */

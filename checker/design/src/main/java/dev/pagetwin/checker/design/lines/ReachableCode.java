@@ -63,6 +63,10 @@ final class ReachableCode {
         return methods;
     }
 
+    Set<String> instantiated() {
+        return instantiated;
+    }
+
     /** The public constructors of a class. */
     List<DesignMethod> publicConstructors(String type) {
         return declaredIn(type).filter(DesignMethod::isPublicConstructor).toList();
