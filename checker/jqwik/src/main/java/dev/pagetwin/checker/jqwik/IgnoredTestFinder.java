@@ -5,7 +5,19 @@ import static org.junit.platform.commons.support.AnnotationSupport.isAnnotated;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.Sometimes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.annotation.Annotation;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.reflect.AccessFlag;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -29,6 +41,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
  */
 final class IgnoredTestFinder {
     private static final String JUPITER_ENGINE = "org.junit.jupiter.engine.JupiterTestEngine";
+    private static final ClassDesc CHAINS = ClassDesc.of(LockstepChains.class.getName());
 
     private final Class<?> test;
     private final List<String> problems = new ArrayList<>();
@@ -60,6 +73,9 @@ final class IgnoredTestFinder {
             }
         }
         finder.checkClass();
+        for (Class<?> owner = test; owner != null && owner != Object.class; owner = owner.getSuperclass()) {
+            finder.checkOptionsAreKept(owner);
+        }
         return finder.problems.stream().sorted().toList();
     }
 
@@ -121,6 +137,39 @@ final class IgnoredTestFinder {
             if (hasTests && isStatic && nested.isAnnotationPresent(Group.class)) {
                 problems.add(nested.getName() + ": jqwik does not run a static @Group; remove 'static'");
             }
+        }
+    }
+
+    /** Each option of {@link LockstepChains} returns a copy, so a call has no effect if its result is popped. */
+    private void checkOptionsAreKept(Class<?> owner) {
+        for (MethodModel method : bytecodeOf(owner)) {
+            // A lambda may rightly drop the result, as in assertThatThrownBy.
+            if (method.flags().has(AccessFlag.SYNTHETIC)) {
+                continue;
+            }
+            List<CodeElement> code = method.code().map(CodeModel::elementList).orElse(List.of());
+            for (int i = 1; i < code.size(); i++) {
+                if (code.get(i - 1) instanceof InvokeInstruction call
+                        && call.owner().asSymbol().equals(CHAINS)
+                        && call.opcode() == Opcode.INVOKEVIRTUAL
+                        && call.typeSymbol().returnType().equals(CHAINS)
+                        && code.get(i) instanceof StackInstruction next
+                        && next.opcode() == Opcode.POP) {
+                    problems.add(owner.getName() + "." + method.methodName() + ": the result of " + call.name()
+                            + " is dropped; use it, since each option returns a copy");
+                }
+            }
+        }
+    }
+
+    /** Empty for a generated class, which has no file. */
+    private static List<MethodModel> bytecodeOf(Class<?> type) {
+        try (InputStream in = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+            return in == null
+                    ? List.of()
+                    : ClassFile.of().parse(in.readAllBytes()).methods();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

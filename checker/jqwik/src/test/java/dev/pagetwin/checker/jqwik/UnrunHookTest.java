@@ -79,6 +79,11 @@ class UnrunHookTest {
         @BeforeEach
         void prepare() {}
 
+        LockstepChains dropped() {
+            chains.withAction(1, Action.just(LOOK));
+            return chains.strict();
+        }
+
         @Always
         boolean holds() {
             return false;
@@ -201,6 +206,7 @@ class UnrunHookTest {
                         ".shared: jqwik does not run a static test",
                         ".forgotten: jqwik does not run a method without @Property",
                         ".prepare: jqwik ignores Jupiter's @BeforeEach",
+                        ".dropped: the result of withAction is dropped",
                         ".holds: @Always and @Sometimes count only in a design",
                         "$Inner: jqwik does not run an inner class without @Group",
                         "$StaticGroup: jqwik does not run a static @Group");
