@@ -322,6 +322,19 @@ class ExampleTest {
     }
 
     @Test
+    @Tag("slow")
+    void aStrictFailureOfTheUsersDesignNeedsNoOptionToReplay(@TempDir Path temp) {
+        String design = "--design=example.FrugalTags";
+        assertThat(CliRun.of("explore", design, "--preset=swap+zap", "--out", temp)
+                        .code())
+                .isZero();
+        assertThat(CliRun.of("explore", design, "--preset=swap+zap", "--strict", "--out", temp)
+                        .code())
+                .isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of("replay", temp, design).code()).isEqualTo(ExitCode.FAIL);
+    }
+
+    @Test
     void aPresetThatDoesNotApplyIsSkippedWithTheReason() {
         assertThat(CliRun.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
                         .words())
