@@ -35,10 +35,6 @@
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
       <type>test-jar</type>

@@ -4,49 +4,47 @@ import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.WorkloadSize;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options of {@code pagetwin review tag-storage --policies}. Tag storage is the RAM that holds the memory tags of
- * the other pages (the data pages). It is reserved in blocks of one or more pages. A policy decides how the kernel
- * allocates pages and their tag storage. The command compares the policies by simulating the same workloads under each.
- */
+/** The options of {@code pagetwin review tag-storage --policies}. */
 final class PolicyOptions {
     @Option(
             names = "--policies",
-            description = "For tag-storage, run the same programs under each policy that was proposed, "
-                    + "verify each step, and compare.")
+            description = "For tag-storage, run the same programs under each policy that was proposed, and compare.")
     private boolean policies;
 
     @Option(
             names = "--pages",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "With --policies, data pages, 32 to 768. Default: 128.")
-    private int pages = WorkloadSize.DEFAULT.dataPages();
+            description = "With --policies, data pages, 32 to 1048576 (4 GiB). Up to 768, each step is verified. "
+                    + "Default: 128.")
+    private int pages = WorkloadSize.DEFAULT_PAGES;
 
     @Option(
             names = "--ratio",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description =
-                    "With --policies, data pages whose tags are in one page, 4 to 32. Default: 8; hardware has 32.")
-    private int ratio = WorkloadSize.DEFAULT.ratio();
+            description = "With --policies, data pages whose tags are in one page, 4 to 32. "
+                    + "Default: 8 up to 768 pages, else the hardware's 32.")
+    private @Nullable Integer ratio;
 
     @Option(
             names = "--block",
             paramLabel = "N",
             converter = Converters.Count.class,
             description = "With --policies, tag storage pages per block, 1 to 4. Default: 1.")
-    private int block = WorkloadSize.DEFAULT.pagesPerBlock();
+    private int block = 1;
 
     /** In each tick, a process takes one random action. */
     @Option(
             names = "--ticks",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "With --policies, workload length, 1 to 100000. Default: 150.")
-    private int ticks = WorkloadSize.DEFAULT.ticks();
+            description = "With --policies, workload length, 1 to 100000000. Default: one for each page.")
+    private @Nullable Integer ticks;
 
     @Option(
             names = "--seed",
@@ -72,9 +70,13 @@ final class PolicyOptions {
     /** The size of the simulation. Throws {@link BadInput} if an option is out of range. */
     WorkloadSize size() {
         try {
-            return new WorkloadSize(pages, ratio, block, ticks);
+            return new WorkloadSize(
+                    pages,
+                    Objects.requireNonNullElse(ratio, WorkloadSize.defaultRatio(pages)),
+                    block,
+                    Objects.requireNonNullElse(ticks, pages));
         } catch (IllegalArgumentException e) {
-            // The message begins with the option's name, as in "pages=5 is not 32 to 768".
+            // The message begins with the option's name, as in "block=5 is not 1 to 4".
             throw new BadInput("review: --" + e.getMessage());
         }
     }

@@ -25,10 +25,17 @@ class ReviewPoliciesTest {
         assertThat(result.out())
                 .contains(
                         "32 data pages, 8 pages of tag storage",
-                        "numa: diverges at step ",
-                        "spec rejected not-taggable",
+                        "numa: gives a tagged page frame ",
                         "cma-put-back",
                         "verified steps; failed: numa in services");
+    }
+
+    @Test
+    void aLargeMachineHasTheRatioOfHardwareAndSaysWhatItChecked() {
+        CliRun result = CliRun.of("review", "tag-storage", "--policies", "--pages", "1024");
+        assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);
+        assertThat(result.out().replaceAll("\\s+", " "))
+                .contains("32 pages of tag storage", "1,024 ticks", "by reading back", "no step was verified");
     }
 
     @Test
@@ -44,7 +51,7 @@ class ReviewPoliciesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "review tag-storage --policies --pages 20|review: --pages=20 is not 32 to 768",
+                "review tag-storage --policies --pages 20|review: --pages=20 is not 32 to 1048576",
                 "review tag-storage --policies --block 9|review: --block=9 is not 1 to 4",
                 "review tag-storage --ticks 5|--ticks: has no effect without --policies",
                 "review adi --policies|--policies: is only for review tag-storage",

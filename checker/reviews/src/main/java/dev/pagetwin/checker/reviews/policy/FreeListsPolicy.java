@@ -1,88 +1,118 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import static dev.pagetwin.checker.reviews.policy.PolicyMemory.ANY_FRAME;
-
-import dev.pagetwin.checker.reviews.policy.PolicyMemory.FrameFilter;
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.manager.AllocationPolicy;
+import dev.pagetwin.impl.manager.Config;
+import dev.pagetwin.impl.manager.FreeFrames;
+import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.spec.id.PfnNo;
+import java.util.BitSet;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * A page allocation policy that keeps tagged and untagged pages apart, so that little memory is needed for MTE tags.
- *
- * <p>The memory for tags, <em>tag storage</em>, is divided into <em>blocks</em>. Each block either holds the tags of a
- * fixed range of other frames, or is lent out for untagged data. In this class, a frame belongs to the block that would
- * hold its tags. A frame of tag storage belongs to the block in which it lies.
- *
- * <p>The proposal has three {@code free_area}s: for the frames whose block holds tags, for those whose block serves
- * only untagged pages, and for those whose block is entirely free. This class gets the same effect by filtering the
- * free lists.
+ * Keeps tagged and untagged pages apart, so that few blocks hold tags. A <em>group</em> is a block of tag storage and
+ * the frames whose tags it can hold. The proposal has a {@code free_area} for each {@link Use} of a group.
  */
-final class FreeListsPolicy extends Policy {
-    FreeListsPolicy() {
-        super("free-lists", "separate free lists: tagged, untagged, and whole tag blocks with their data");
+final class FreeListsPolicy implements AllocationPolicy {
+    private enum Use {
+        TAGGED,
+        UNTAGGED,
+        FREE
+    }
+
+    private static final List<Use> FOR_TAGGED = List.of(Use.TAGGED, Use.FREE, Use.UNTAGGED);
+    private static final List<Use> FOR_UNTAGGED = List.of(Use.UNTAGGED, Use.FREE, Use.TAGGED);
+
+    // For each use, the groups that may have room. Migration and faults change a group unseen, so these are hints.
+    private final List<BitSet> withPage =
+            Stream.of(Use.values()).map(_ -> new BitSet()).toList();
+    private final List<BitSet> withFolio =
+            Stream.of(Use.values()).map(_ -> new BitSet()).toList();
+
+    /** A group's use is settled only after the step that allocates or frees, so the next allocation files these. */
+    private final BitSet unfiled = new BitSet();
+
+    private boolean hasBooted;
+
+    @Override
+    public void freed(FreeFrames free, @PfnNo int frame) {
+        unfiled.set(
+                (free.blockOf(frame) - free.config().frames()) / free.config().blockFrames());
     }
 
     @Override
-    protected boolean hasSeparateStorageList() {
-        return true;
-    }
-
-    @Override
-    public Choice chooseFrame(boolean tagged) {
-        return tagged ? chooseTagged(ANY_FRAME) : chooseUntagged();
-    }
-
-    @Override
-    public Choice chooseMigrationTarget(boolean tagged) {
-        if (tagged) {
-            Choice withoutMigration = chooseTagged(memory()::canBeTaggedWithoutMigration);
-            if (!withoutMigration.foundNoFrame()) {
-                return withoutMigration;
+    public @PfnNo int allocate(FreeFrames free, int order, boolean tagged) {
+        if (!hasBooted) {
+            unfiled.set(0, free.config().storageFrames() / free.config().blockFrames());
+            hasBooted = true;
+        }
+        for (int group = unfiled.nextSetBit(0); group >= 0; group = unfiled.nextSetBit(group + 1)) {
+            file(group, useOf(free, group));
+        }
+        unfiled.clear();
+        for (Use use : tagged ? FOR_TAGGED : FOR_UNTAGGED) {
+            BitSet groups = (order == 0 ? withPage : withFolio).get(use.ordinal());
+            for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
+                @PfnNo int frame = takeFrom(free, group, order, tagged);
+                if (frame != Ids.NO_PFN) {
+                    unfiled.set(group);
+                    return frame;
+                }
+                groups.clear(group);
             }
         }
-        return super.chooseMigrationTarget(tagged);
+        // A tagged allocation takes a group off its list even if the block's own frames are free.
+        return tagged || order > 0 ? Ids.NO_PFN : free.take(Area.STORAGE, order);
     }
 
-    /** Chooses the best frame for a tagged page, among the frames that {@code allowed} accepts. */
-    private Choice chooseTagged(FrameFilter allowed) {
-        PolicyMemory memory = memory();
-        FrameFilter[] bestFirst = {
-            this::isInBlockWithTags, this::isInFreeBlock, memory::canBeTaggedWithoutMigration, ANY_FRAME
-        };
-        for (FrameFilter preferred : bestFirst) {
-            FrameFilter wanted = frame -> allowed.fits(frame) && preferred.fits(frame);
-            Choice choice = memory.firstFree(wanted, memory.ordinary(), memory.cma());
-            if (!choice.foundNoFrame()) {
-                return choice;
+    private void file(int group, Use use) {
+        for (Use list : Use.values()) {
+            withPage.get(list.ordinal()).set(group, list == use);
+            withFolio.get(list.ordinal()).set(group, list == use);
+        }
+    }
+
+    private static Use useOf(FreeFrames free, int group) {
+        if (free.holdsTags(blockOf(free, group))) {
+            return Use.TAGGED;
+        }
+        for (int frame = dataStart(free, group); frame < dataStart(free, group + 1); frame++) {
+            if (!free.isFree(Ids.pfn(frame))) {
+                return Use.UNTAGGED;
             }
         }
-        return Choice.NO_FRAME;
+        return Use.FREE;
     }
 
-    /** Prefers a frame whose block already serves only untagged pages, and else takes any frame. */
-    private Choice chooseUntagged() {
-        FreeList[] lists = {memory().storage(), memory().ordinary(), memory().cma()};
-        Choice preferred = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
-        return preferred.foundNoFrame() ? memory().firstFree(ANY_FRAME, lists) : preferred;
+    private static @PfnNo int takeFrom(FreeFrames free, int group, int order, boolean tagged) {
+        int block = blockOf(free, group);
+        // A large folio in tag storage would cover the blocks of other groups.
+        @PfnNo
+        int frame = tagged || order > 0
+                ? Ids.NO_PFN
+                : takeBetween(free, block, block + free.config().blockFrames(), order);
+        return frame == Ids.NO_PFN
+                ? takeBetween(free, dataStart(free, group), dataStart(free, group + 1), order)
+                : frame;
     }
 
-    private boolean isInBlockWithTags(@PfnNo int frame) {
-        return memory().holdsTags(memory().blockOf(frame));
-    }
-
-    private boolean isInBlockOfUntaggedPages(@PfnNo int frame) {
-        return !isInBlockWithTags(frame) && !isInFreeBlock(frame);
-    }
-
-    /** Whether all frames that belong to the same block as this frame are free. */
-    private boolean isInFreeBlock(@PfnNo int frame) {
-        @PfnNo int block = memory().blockOf(frame);
-        for (int i = 0; i < memory().frameCount(); i++) {
-            @PfnNo int other = Ids.pfn(i);
-            if (memory().blockOf(other) == block && !memory().isFree(other)) {
-                return false;
+    private static @PfnNo int takeBetween(FreeFrames free, int start, int end, int order) {
+        int pages = 1 << order;
+        for (int first = Math.ceilDiv(start, pages) * pages; first < end; first += pages) {
+            if (free.takeAt(Ids.pfn(first), order)) {
+                return Ids.pfn(first);
             }
         }
-        return true;
+        return Ids.NO_PFN;
+    }
+
+    private static @PfnNo int blockOf(FreeFrames free, int group) {
+        return Ids.pfn(free.config().frames() + group * free.config().blockFrames());
+    }
+
+    private static int dataStart(FreeFrames free, int group) {
+        Config config = free.config();
+        return Math.min(config.frames(), group * config.blockFrames() * config.ratio());
     }
 }

@@ -1,166 +1,123 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import static dev.pagetwin.checker.reviews.policy.PolicyMemory.ANY_FRAME;
-
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Tuning.Claim;
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.PageAlloc;
-import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.manager.AllocationPolicy;
+import dev.pagetwin.impl.manager.FreeFrames;
+import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.spec.id.PfnNo;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.Locale;
 
-/**
- * Decides which free frame an allocation gets, as {@code get_page_from_freelist} does for movable order-0 pages. The
- * subclasses in {@link Policies} are the proposals for a patch series that lends <em>tag storage</em> (the memory for
- * MTE tags) to data pages while no tags need it. Before a page can be tagged, the block of tag storage for its
- * tags must be reserved, and any data in that block must be migrated away. A good policy makes such migrations rare.
- *
- * <p>A policy chooses from the free lists of its {@link PolicyMemory}. This base class keeps the lists up to date by
- * hooking the model kernel's page allocator.
- *
- * <p>To use a policy, boot one model kernel with {@link #kernelCode}, and then call {@link #chooseFrame} before each
- * allocation.
- */
-abstract class Policy {
+/** The ways to lend tag storage that the review of the series discussed, in its order. */
+public enum Policy {
+    FREE_LISTS("separate free lists: tagged, untagged, and whole tag blocks with their data"),
+    ZONE("a separate zone, preferred for untagged allocations"),
+    NUMA("a CPU-less node, the last fallback for any allocation"),
+    MIGRATE_TYPE("a separate migratetype, the last fallback for untagged allocations"),
+    CMA_SEPARATE("CMA, and no tagged page in any CMA"),
+    CMA_SHARED("CMA, with separate free lists of ordinary CMA for tagged pages"),
+    CMA_PUT_BACK("CMA; a frame that cannot be tagged goes to the end of the list"),
+    FIRST_MTE("CMA, all reserved for tags while any VMA is PROT_MTE"),
+    CARVED_OUT("no data in tag storage ever");
 
-    private final String name;
     private final String description;
 
-    /** The page allocator of the kernel that has booted with {@link #kernelCode}. Null before that. */
-    private @Nullable TrackingAllocator allocator;
-
-    protected Policy(String name, String description) {
-        this.name = name;
+    Policy(String description) {
         this.description = description;
     }
 
-    /**
-     * The result of an allocation.
-     *
-     * @param frame the PFN, or {@link Ids#NO_PFN} on failure
-     * @param framesScanned the number of free frames scanned
-     */
-    public record Choice(@PfnNo int frame, int framesScanned) {
-        /** A failed allocation that has scanned no frame. */
-        static final Choice NO_FRAME = new Choice(Ids.NO_PFN, /* framesScanned= */ 0);
-
-        /** Whether the allocation failed. */
-        public boolean foundNoFrame() {
-            return frame == Ids.NO_PFN;
-        }
+    /** The name in reports. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    public String name() {
-        return name;
-    }
-
-    /** A one-line description. */
     public String description() {
         return description;
     }
 
-    /** When blocks are reserved for tags. By default, each block is reserved when a page first needs it. */
-    public Claim whenToReserveBlocks() {
-        return Claim.ON_DEMAND;
+    /** A fresh instance, for one machine. */
+    AllocationPolicy create() {
+        return switch (this) {
+            case FREE_LISTS -> new FreeListsPolicy();
+            case ZONE -> AllocationPolicy.STORAGE_FIRST;
+            // A node's distance is only a preference, so a tagged allocation falls back to it too.
+            case NUMA -> (free, order, _) -> storageLast(free, order, /* tagged= */ false);
+            case MIGRATE_TYPE -> Policy::storageLast;
+            case CMA_SEPARATE -> new TaggedOutsideCma();
+            case CMA_SHARED -> new SplitCma(Claim.ON_DEMAND);
+            case CMA_PUT_BACK -> new PutBack();
+            case FIRST_MTE -> new SplitCma(Claim.WHEN_TAGGED);
+            case CARVED_OUT -> new SplitCma(Claim.ALWAYS);
+        };
     }
 
-    /**
-     * Whether the policy lets a tagged page be allocated in a frame of tag storage. Such a frame has no storage for its
-     * own tags. So the specification forbids this, and a policy that allows it is expected to fail the checks.
-     */
-    public boolean allowsTaggedPageInStorage() {
-        return false;
+    private static @PfnNo int storageLast(FreeFrames free, int order, boolean tagged) {
+        @PfnNo int frame = free.takeOutsideStorage(order);
+        return frame == Ids.NO_PFN && !tagged ? free.take(Area.STORAGE, order) : frame;
     }
 
-    /** Whether tag storage has a free list of its own, instead of sharing the CMA list. */
-    protected abstract boolean hasSeparateStorageList();
-
-    /** Chooses the frame for a page, without allocating it. {@code tagged} says whether its VMA is PROT_MTE. */
-    public abstract Choice chooseFrame(boolean tagged);
-
-    /**
-     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame whose block of tag
-     * storage holds no data, since that data would have to migrate too. An untagged page prefers a frame outside tag
-     * storage.
-     */
-    public Choice chooseMigrationTarget(boolean tagged) {
-        PolicyMemory memory = memory();
-        if (tagged) {
-            Choice withoutMigration = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
-            return withoutMigration.foundNoFrame() ? chooseFrame(/* tagged= */ true) : withoutMigration;
-        }
-        Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
-        if (!outsideStorage.foundNoFrame()) {
-            return outsideStorage;
-        }
-        // The free frames of tag storage are on their own list or on the CMA list, depending on the policy.
-        return memory.firstFree(ANY_FRAME, memory.storage(), memory.cma());
+    /** As in {@code __rmqueue}, CMA comes first if it has most of the free frames. Tag storage counts as CMA. */
+    private static boolean isCmaFirst(FreeFrames free) {
+        return free.count(Area.CMA) + free.count(Area.STORAGE) > free.count(Area.ORDINARY);
     }
 
-    /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */
-    protected FreeList[] listsForTaggedPages() {
-        return memory().ordinaryAndCma();
-    }
-
-    /** The free lists and the state of tag storage. */
-    final PolicyMemory memory() {
-        if (allocator == null) {
-            throw new IllegalStateException("the policy is not attached to a kernel");
-        }
-        return allocator.memory();
-    }
-
-    /**
-     * The code with which the kernel must boot: the standard memory management code, except that the page allocator
-     * also updates this policy's free lists. Booting with it attaches the policy to that kernel.
-     */
-    public Paths kernelCode() {
-        return Paths.REFERENCE.with(PageAlloc.class, this::attachTo);
-    }
-
-    private PageAlloc attachTo(Core kernel) {
-        TrackingAllocator created = new TrackingAllocator(kernel);
-        allocator = created;
-        return created;
-    }
-
-    /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
-    private final class TrackingAllocator extends PageAlloc {
-        /** The policy's free lists. Null until they are first needed. */
-        private @Nullable PolicyMemory memory;
-
-        TrackingAllocator(Core k) {
-            super(k);
-        }
-
-        /** The first call builds the lists. The constructor cannot, because the kernel is still booting then. */
-        PolicyMemory memory() {
-            if (memory == null) {
-                memory = PolicyMemory.listFreeFrames(k, hasSeparateStorageList());
+    /** Tag storage is the part of CMA that untagged pages try first, and that tagged pages skip. */
+    private record SplitCma(Claim claim) implements AllocationPolicy {
+        @Override
+        public @PfnNo int allocate(FreeFrames free, int order, boolean tagged) {
+            if (tagged) {
+                return free.takeOutsideStorage(order);
             }
-            return memory;
+            @PfnNo int frame = isCmaFirst(free) ? Ids.NO_PFN : free.take(Area.ORDINARY, order);
+            return frame == Ids.NO_PFN ? STORAGE_FIRST.allocate(free, order, /* tagged= */ false) : frame;
+        }
+    }
+
+    /** Tag storage and the rest of CMA share their free lists. */
+    private abstract static class MixedCma implements AllocationPolicy {
+        abstract @PfnNo int takeTaggedFromCma(FreeFrames free, int order);
+
+        @Override
+        public boolean listsStorageAsCma() {
+            return true;
         }
 
         @Override
-        public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
-            super.alloc(pfn, order, zero, tagged, zeroTags);
-            if (memory != null) {
-                memory.onAllocated(pfn);
+        public @PfnNo int allocate(FreeFrames free, int order, boolean tagged) {
+            @PfnNo int frame = isCmaFirst(free) ? Ids.NO_PFN : free.take(Area.ORDINARY, order);
+            if (frame == Ids.NO_PFN) {
+                frame = tagged ? takeTaggedFromCma(free, order) : free.take(Area.CMA, order);
             }
+            return frame == Ids.NO_PFN ? free.take(Area.ORDINARY, order) : frame;
         }
+    }
+
+    private static final class TaggedOutsideCma extends MixedCma {
+        @Override
+        @PfnNo
+        int takeTaggedFromCma(FreeFrames free, int order) {
+            return Ids.NO_PFN;
+        }
+    }
+
+    /** The only policy that searches a free list. */
+    static final class PutBack extends MixedCma {
+        private int looked;
+        private int mostLooked = 1;
 
         @Override
-        public void free(@PfnNo int pfn) {
-            super.free(pfn);
-            if (memory != null) {
-                memory.onFreed(pfn);
-            }
+        @PfnNo
+        int takeTaggedFromCma(FreeFrames free, int order) {
+            looked = 0;
+            return free.take(Area.CMA, order, first -> {
+                mostLooked = Math.max(mostLooked, ++looked);
+                return !free.isStorage(Ids.pfn(first + (1 << order) - 1));
+            });
         }
 
-        @Override
-        public boolean allowsTaggedAlloc(@PfnNo int frame) {
-            return allowsTaggedPageInStorage() || super.allowsTaggedAlloc(frame);
+        /** The most entries of the free lists that one allocation has looked at. */
+        int mostLooked() {
+            return mostLooked;
         }
     }
 }

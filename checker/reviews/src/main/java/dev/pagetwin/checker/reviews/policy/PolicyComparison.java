@@ -2,20 +2,18 @@ package dev.pagetwin.checker.reviews.policy;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Failure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 
 /**
- * The results of running every {@link Workload} (a simulated mix of programs) under every page allocation policy. The
- * policies are proposals for dynamic tag storage, where the memory for MTE tags may hold data while no tags need it.
+ * The results of every {@link Workload} under every {@link Policy}.
  *
- * @param size the size of the machine and the length of each run
- * @param seed the seed of the programs' random choices
  * @param rows one row for each run, ordered by workload, then by policy
  */
 public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurement> rows) {
+    private static final int RUNS = Workload.values().length * Policy.values().length;
 
     /**
      * Runs every workload under every policy. After each workload, the listener gets that workload and the results so
@@ -28,28 +26,24 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
             Stop stop,
             BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();
-        int totalRuns = totalRuns();
         for (Workload workload : Workload.values()) {
-            for (Supplier<Policy> policyFactory : Policies.ALL) {
-                if (stop.shouldStop()) {
+            for (Policy policy : Policy.values()) {
+                String activity = workload.text() + " under " + policy.text();
+                PolicyMeasurement row = new WorkloadSimulation(policy, workload, size, seed)
+                        .run(stop, part -> progress.at(activity, (long) (100 * (rows.size() + part)), 100L * RUNS));
+                if (row == null) {
                     return new PolicyComparison(size, seed, List.copyOf(rows));
                 }
-                Policy policy = policyFactory.get();
-                progress.at(workload.text() + " under " + policy.name(), rows.size(), totalRuns);
-                rows.add(new WorkloadSimulation(policy, workload, size, seed).run());
+                rows.add(row);
             }
             listener.accept(workload, new PolicyComparison(size, seed, List.copyOf(rows)));
         }
         return new PolicyComparison(size, seed, List.copyOf(rows));
     }
 
-    private static int totalRuns() {
-        return Workload.values().length * Policies.ALL.size();
-    }
-
     /** Whether every workload was run under every policy. */
     public boolean isComplete() {
-        return rows.size() == totalRuns();
+        return rows.size() == RUNS;
     }
 
     /** The rows of a workload. */
@@ -62,8 +56,8 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
         return rows.stream().mapToLong(PolicyMeasurement::steps).sum();
     }
 
-    /** Whether all runs passed, apart from policies known to violate the specification. */
+    /** Whether all runs passed, apart from the expected failures. */
     public boolean passed() {
-        return rows.stream().allMatch(row -> row.passed() || row.isExpectedToFail());
+        return rows.stream().noneMatch(row -> row.outcome() instanceof Failure failure && !failure.isExpected());
     }
 }

@@ -1,59 +1,51 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import dev.pagetwin.checker.model.twin.Divergence;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.impl.manager.VmEvent;
+import java.util.Map;
 
 /**
- * Measurements of one allocation policy on one workload. Fractions are averaged over all steps.
+ * One workload under one policy.
  *
- * @param policy the policy's name
- * @param description the policy's description
- * @param isExpectedToFail whether the policy is known to violate the specification
- * @param steps steps checked against the specification
- * @param idleFraction the fraction of tag storage holding neither tags nor data
- * @param unavailableFraction the fraction of tag storage that was idle and unavailable for data
- * @param dataFraction the fraction of tag storage holding data
- * @param migratedPages pages migrated to free or obtain tag storage, or out of it for a long-term pin
- * @param taggedPages pages allocated in a PROT_MTE VMA, or present when their VMA became PROT_MTE
- * @param taggedAllocations allocations for PROT_MTE VMAs
- * @param failedTaggedAllocations how many of the tagged allocations failed
- * @param untaggedAllocations allocations for other VMAs
- * @param failedUntaggedAllocations how many of the untagged allocations failed
- * @param maxFramesScanned the most free frames scanned by one allocation
- * @param maxClaimAttempts the most attempts to claim one block; 0 if no fault has tried
- * @param storageFaults faults on PTEs waiting for tag storage
- * @param signals how many of the storage faults raised a signal
- * @param divergence the divergence from the specification, if any; it invalidates the measurements
- * @param divergingStep the diverging step
+ * @param steps the steps that the specification has judged; 0 on a large machine
  */
-public record PolicyMeasurement(
-        String policy,
-        String description,
-        boolean isExpectedToFail,
-        Workload workload,
-        long steps,
-        double idleFraction,
-        double unavailableFraction,
-        double dataFraction,
-        long migratedPages,
-        long taggedPages,
-        long taggedAllocations,
-        long failedTaggedAllocations,
-        long untaggedAllocations,
-        long failedUntaggedAllocations,
-        int maxFramesScanned,
-        int maxClaimAttempts,
-        long storageFaults,
-        long signals,
-        @Nullable Divergence divergence,
-        String divergingStep) {
-    /** Migrations per tagged page. */
-    public double migrationsPerTaggedPage() {
-        return taggedPages == 0 ? 0 : (double) migratedPages / taggedPages;
+public record PolicyMeasurement(Policy policy, Workload workload, long steps, Outcome outcome) {
+    /** How a run has ended. */
+    public sealed interface Outcome {}
+
+    /** @param isExpected whether this is the known flaw of {@link Policy#NUMA} */
+    public record Failure(String reason, boolean isExpected) implements Outcome {}
+
+    /**
+     * The figures of a run that has passed. They leave out the final check.
+     *
+     * @param data the share of tag storage that held data, averaged over the ticks
+     * @param idle the share that held neither tags nor data
+     * @param withheld the share that was idle, and yet not offered for data
+     * @param taggedPages how often a page without tags got them
+     * @param mostLooked the most entries of the free lists that one allocation looked at
+     * @param signals the processes that were killed because a fault found no memory or no tag storage
+     */
+    public record Figures(
+            double data,
+            double idle,
+            double withheld,
+            Map<VmEvent, Long> events,
+            long taggedPages,
+            int mostLooked,
+            long signals,
+            long deviceRequests,
+            long deviceFailures)
+            implements Outcome {
+        public long count(VmEvent event) {
+            return events.getOrDefault(event, 0L);
+        }
+
+        public double migrationsPerTaggedPage() {
+            return taggedPages == 0 ? 0 : (double) count(VmEvent.MIGRATION_FOR_TAGS) / taggedPages;
+        }
     }
 
-    /** Whether the implementation matched the specification throughout. */
     public boolean passed() {
-        return divergence == null;
+        return outcome instanceof Figures;
     }
 }

@@ -1,150 +1,179 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import dev.pagetwin.checker.reviews.policy.WorkloadPageActions.WriteResult;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Result;
+import dev.pagetwin.checker.reviews.policy.WorkloadSimulation.WrongResult;
+import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.op.fork.Fork;
-import dev.pagetwin.spec.op.vma.Exit;
-import dev.pagetwin.spec.op.vma.Mmap;
-import dev.pagetwin.spec.op.vma.Mprotect;
-import dev.pagetwin.spec.op.vma.Zap;
-import dev.pagetwin.spec.state.Call.Protecting;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.memory.Memory;
+import dev.pagetwin.spec.memory.Memory.Reason;
+import dev.pagetwin.spec.memory.Memory.Refused;
+import java.util.Arrays;
+import java.util.BitSet;
 
-/**
- * One program of a {@link Workload}. The program runs as a process that maps one range of pages, its working set. The
- * first part of that range may be PROT_MTE. When the process exits or is killed, the program restarts as a new process.
- *
- * <p>Whatever the process does is run as steps of the model, which a {@link PolicyTwin} checks against the
- * specification. A parameter {@code time} is the part of the simulation that has passed, from 0 to 1.
- */
+/** A process that remembers what it has written. When it exits or is killed, another takes its place. */
 final class SimulatedProgram {
-    /** The parent of all other processes. It maps no memory. */
-    private static final MmId PARENT = MmId.of(0);
+    /** A page with a byte other than 0 costs 4K of heap, so only this many of a working set get one. */
+    private static final int PAGES_WITH_DATA = 512;
 
-    /** The program's number in the workload, from 0. */
-    private final int number;
+    private static final int HIGHEST_TAG = 15;
 
-    private final MmId mm;
-    private final Workload workload;
-    private final int workingSetPages;
-    private final PolicyTwin twin;
-    private final WorkloadPageActions pageActions;
-    private final StorageEvacuation evacuation;
+    private final Manager manager;
+    private final int pid;
+    private final int pages;
+    private final int dataStride;
 
-    /** The first page of the working set that {@link #populate} has not yet written to. */
-    private int nextPageToPopulate;
+    // What the first granule and the first byte of each page hold.
+    private final byte[] tags;
+    private final byte[] data;
 
-    /** The pages that were already mapped when their VMA became PROT_MTE. */
-    private long pagesTaggedByMprotect;
+    private final BitSet pinned = new BitSet();
 
-    SimulatedProgram(
-            int number,
-            Workload workload,
-            WorkloadSize size,
-            PolicyTwin twin,
-            WorkloadPageActions pageActions,
-            StorageEvacuation evacuation) {
-        this.number = number;
-        this.mm = MmId.of(number + 1); // 0 is the parent
-        this.workload = workload;
-        this.workingSetPages = workload.workingSetPages(number, size);
-        this.twin = twin;
-        this.pageActions = pageActions;
-        this.evacuation = evacuation;
+    /** The pages at the start of the working set that are PROT_MTE. */
+    private int taggedPages;
+
+    // The range that populate has yet to write.
+    private int nextToPopulate;
+    private int endToPopulate;
+
+    private long writes;
+    private long newlyTaggedPages;
+    private long signals;
+
+    SimulatedProgram(Manager manager, int pid, int pages) {
+        this.manager = manager;
+        this.pid = pid;
+        this.pages = pages;
+        // An odd stride reaches every position in a folio.
+        dataStride = Math.ceilDiv(pages, PAGES_WITH_DATA) | 1;
+        tags = new byte[pages];
+        data = new byte[pages];
     }
 
-    MmId mm() {
-        return mm;
+    /** How often a page without tags has got them. */
+    long newlyTaggedPages() {
+        return newlyTaggedPages;
     }
 
-    int workingSetPages() {
-        return workingSetPages;
+    long signals() {
+        return signals;
     }
 
-    long pagesTaggedByMprotect() {
-        return pagesTaggedByMprotect;
-    }
-
-    /** Forks the process, and maps its working set: first the PROT_MTE part, then the rest. */
-    void start(double time) {
-        nextPageToPopulate = 0;
-        twin.stepMustSucceed(new Fork(PARENT, mm));
-        int taggedPages = taggedPagesAt(time);
+    void start(int pagesWithTags) {
+        taggedPages = pagesWithTags;
+        manager.fork(/* pid= */ 0, pid);
         if (taggedPages > 0) {
-            twin.stepMustSucceed(new Mmap(mm, Va.of(0), taggedPages, Prot.RW, /* mte= */ true));
-            evacuation.onMteEnabled();
+            manager.mmap(pid, /* page= */ 0, taggedPages, Prot.RW, /* tagged= */ true);
         }
-        int untaggedPages = workingSetPages - taggedPages;
-        if (untaggedPages > 0) {
-            twin.stepMustSucceed(new Mmap(mm, Va.of(taggedPages), untaggedPages, Prot.RW, /* mte= */ false));
+        if (taggedPages < pages) {
+            manager.mmap(pid, taggedPages, pages - taggedPages, Prot.RW, /* tagged= */ false);
+        }
+        nextToPopulate = 0;
+        endToPopulate = pages;
+    }
+
+    void exit() {
+        manager.exit(pid);
+        pinned.clear();
+        forget(0, pages);
+    }
+
+    void restart() {
+        exit();
+        start(taggedPages);
+    }
+
+    /** Makes the first pages PROT_MTE unless they are, and lets {@link #populate} tag them. */
+    void enableMte(int pagesWithTags) {
+        if (pagesWithTags > taggedPages) {
+            taggedPages = pagesWithTags;
+            manager.mprotect(pid, /* page= */ 0, taggedPages, Prot.RW, /* tagged= */ true);
+            endToPopulate = nextToPopulate < endToPopulate ? pages : taggedPages;
+            nextToPopulate = 0;
         }
     }
 
-    /** Faults in up to {@code pages} more pages of the working set. */
-    void populate(int pages) {
-        for (int i = 0; i < pages && nextPageToPopulate < workingSetPages; i++) {
-            write(Va.of(nextPageToPopulate++));
+    /** Writes to the next pages that the program has yet to set up. */
+    void populate(int count) {
+        for (int i = 0; i < count && nextToPopulate < endToPopulate; i++) {
+            write(nextToPopulate++);
         }
     }
 
-    /** Writes to a page. If a fault kills the process, the program restarts as at the beginning of the simulation. */
-    void write(Va va) {
-        if (pageActions.write(mm, va) == WriteResult.KILLED) {
-            restart(/* time= */ 0);
+    /** Stores a byte, and first a new tag if the page is PROT_MTE. A fault that finds no memory kills the process. */
+    void write(int page) {
+        writes++;
+        int tag = page < taggedPages ? 1 + (int) (writes % HIGHEST_TAG) : 0;
+        byte value = page % dataStride == 0 ? (byte) writes : 0;
+        long pointer = Memory.pointer(page, /* offset= */ 0, tag);
+        try {
+            if (tag != 0) {
+                manager.stg(pid, pointer);
+                newlyTaggedPages += tags[page] == 0 ? 1 : 0;
+            }
+            manager.store(pid, pointer, value);
+            tags[page] = (byte) tag;
+            data[page] = value;
+        } catch (Refused refused) {
+            requireNoMemory(refused);
+            signals++;
+            restart();
         }
     }
 
-    /** Lets the process exit, and starts a new one. */
-    void restart(double time) {
-        pageActions.forgetPinsOf(mm);
-        twin.stepMustSucceed(new Exit(mm));
-        // Each Zap step clears a part of the page tables. The process is gone after the last.
-        while (machine().alive(mm)) {
-            twin.stepMustSucceed(new Zap(mm));
+    /** {@code MADV_DONTNEED}, unless a page is pinned. */
+    void discard(int first, int end) {
+        if (pinned.get(first, end).isEmpty()) {
+            manager.dontNeed(pid, first, end - first);
+            forget(first, end);
         }
-        start(time);
     }
 
-    /** Enables PROT_MTE with mprotect, if the workload wants more tagged pages by now than the process has. */
-    void enableMteIfDue(double time) {
-        int taggedPages = taggedPagesAt(time);
-        if (taggedPages == 0) {
+    /** The program does without a pin that finds no memory. */
+    void pin(int page, boolean longTerm) {
+        if (pinned.get(page)) {
             return;
         }
-        Va lastTaggedPage = Va.of(taggedPages - 1);
-        boolean isEnabledAlready = machine().mm(mm).vmas().at(lastTaggedPage).mte();
-        if (isEnabledAlready) {
-            return;
+        try {
+            manager.pin(pid, page, longTerm);
+            pinned.set(page);
+        } catch (Refused refused) {
+            requireNoMemory(refused);
         }
-        pagesTaggedByMprotect += machine().mm(mm).ptes().keys().stream()
-                .filter(va -> va.index() < taggedPages)
-                .count();
-        mprotectWithMte(taggedPages);
-        evacuation.onMteEnabled();
     }
 
-    /** Runs a whole mprotect call on the first pages of the working set. */
-    private void mprotectWithMte(int pages) {
-        twin.stepMustSucceed(new Mprotect(mm, Va.of(0), pages, Prot.RW, /* mte= */ true));
-        // That step only begins the system call. The process is Protecting until all its PTEs in the range are changed.
-        while (machine().mm(mm).call() instanceof Protecting) {
-            Result change = twin.step(new Mprotect.ChangePte(mm));
-            // If the next PTE cannot be changed yet, the tags of its page must be cleared first.
-            if (!(change instanceof Result.Ok)) {
-                twin.stepMustSucceed(new Mprotect.ClearTags(mm));
+    void unpin(int page) {
+        if (pinned.get(page)) {
+            manager.unpin(pid, page);
+            pinned.clear(page);
+        }
+    }
+
+    void unpinAll() {
+        while (!pinned.isEmpty()) {
+            unpin(pinned.length() - 1);
+        }
+    }
+
+    /** Loads from each page that has a tag or a byte. The load itself checks the tag. */
+    void readBack() {
+        for (int page = 0; page < pages; page++) {
+            if (tags[page] != 0 || data[page] != 0) {
+                byte found = manager.load(pid, Memory.pointer(page, /* offset= */ 0, tags[page]));
+                if (found != data[page]) {
+                    throw new WrongResult(
+                            "page " + page + " of process " + pid + " holds " + found + ", expected " + data[page]);
+                }
             }
         }
     }
 
-    /** How many pages at the start of the working set should be PROT_MTE at this time. */
-    private int taggedPagesAt(double time) {
-        return (int) Math.round(workingSetPages * workload.taggedFraction(number, time));
+    private void forget(int first, int end) {
+        Arrays.fill(tags, first, end, (byte) 0);
+        Arrays.fill(data, first, end, (byte) 0);
     }
 
-    private Machine machine() {
-        return twin.machine();
+    static void requireNoMemory(Refused refused) {
+        if (refused.reason() != Reason.NO_MEMORY) {
+            throw refused;
+        }
     }
 }

@@ -1,161 +1,291 @@
 package dev.pagetwin.checker.reviews.policy;
 
+import static dev.pagetwin.checker.reviews.policy.WorkloadSize.PROGRAMS;
+
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.reviews.policy.PolicyTwin.DivergedException;
-import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.checker.model.twin.TwinSteps;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Failure;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Figures;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Outcome;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Tuning.Claim;
+import dev.pagetwin.impl.arch.mte.MteSlab;
+import dev.pagetwin.impl.manager.AllocationPolicy;
+import dev.pagetwin.impl.manager.FreeFrames;
+import dev.pagetwin.impl.manager.Manager;
+import dev.pagetwin.impl.manager.Manager.StorageUse;
+import dev.pagetwin.impl.manager.Steps;
+import dev.pagetwin.impl.manager.VmEvent;
+import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.memory.Memory.Refused;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.Random;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.DoubleConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Simulates the processes of one {@link Workload} under one allocation {@link Policy}, and measures how the policy uses
- * tag storage. Whatever a process does is run as steps of the model, which a {@link PolicyTwin} checks against the
- * specification.
- *
- * <p><em>Tag storage</em> is the memory in which hardware keeps the MTE tags of other pages. The kernel may lend it out
- * for data, and must then migrate that data away when a tagged page needs the storage. A policy decides which frame
- * each new page gets.
- *
- * <p>A workload has a fixed number of {@link SimulatedProgram}s. First each faults in its whole working set. Then time
- * passes in <em>ticks</em>. In each tick, one random program writes to a page, discards a page, pins a page, or exits
- * and restarts. A restarted program faults in its working set again, a few pages per tick.
- *
- * <p>The random choices do not depend on the policy, so all policies see the same actions unless a signal kills a
- * process.
+ * Runs one workload under one policy. The programs start in turn and write to all their pages. Then, in each tick, one
+ * of them takes a random action. Rates and durations scale with the machine, and no choice depends on the policy.
  */
 final class WorkloadSimulation {
-    /** Pages that a restarted process faults in per tick. */
+    /** How fast a program sets up its pages after a restart or an mprotect. */
     private static final int PAGES_PER_TICK = 2;
 
-    /** The maximum duration of a short-term pin, in ticks. */
-    private static final int MAX_PIN_TICKS = 8;
+    /** This share of the actions aims at a fifth of the pages. */
+    private static final int HOT_PERCENT = 80;
 
-    /** One in this many pins is long-term. */
+    private static final int ONE_DISCARD_IN = 16;
+    private static final int PIN_PERCENT = 4;
     private static final int ONE_LONG_PIN_IN = 4;
+
+    /** How often the device asks for its buffer in as many ticks as there are data pages. */
+    private static final int BUFFERS = 4;
+
+    /** A sample of tag storage visits all of it, so a run takes only about this many. */
+    private static final int SAMPLES = 64;
 
     private final Policy policy;
     private final Workload workload;
-    /** The size of the simulated machine, and the length of the run. */
     private final WorkloadSize size;
-
-    private final Random random;
-
-    /** Runs each step on both the specification and the implementation. */
-    private final PolicyTwin twin;
-
-    /** Plays the kernel in a fault on a page that lacks tag storage, and migrates pages. */
-    private final FaultHandler faults;
-
-    private final WorkloadPageActions pageActions;
-
+    private final int workingSet;
+    private final SplittableRandom random;
+    private final AllocationPolicy allocator;
+    private final Manager manager;
+    private final @Nullable TwinSteps twin;
     private final List<SimulatedProgram> programs = new ArrayList<>();
+    private final List<StorageUse> samples = new ArrayList<>();
+    private final PriorityQueue<Pending> pending =
+            new PriorityQueue<>(Comparator.comparingInt(Pending::due).thenComparingInt(Pending::since));
+
+    private int tick;
+
+    /** The first frame of the device's buffer, or -1. */
+    private int buffer = -1;
+
+    private long deviceRequests;
+    private long deviceFailures;
+
+    /** The second half of an action of the tick {@code since}. */
+    private record Pending(int due, int since, Runnable action) {}
+
+    /** Ends a run as a failure. */
+    static class WrongResult extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        WrongResult(String message) {
+            super(message);
+        }
+    }
+
+    private static final class UntaggableFrame extends WrongResult {
+        private static final long serialVersionUID = 1;
+
+        UntaggableFrame(int frame) {
+            super("gives a tagged page frame " + frame + ", which is tag storage and cannot have tags");
+        }
+    }
+
+    /** Blames the policy for a frame that the kernel would reject. */
+    private record Checked(AllocationPolicy policy) implements AllocationPolicy {
+        /** @throws UntaggableFrame if a tagged page gets tag storage */
+        @Override
+        public @PfnNo int allocate(FreeFrames free, int order, boolean tagged) {
+            @PfnNo int frame = policy.allocate(free, order, tagged);
+            if (tagged && frame != Ids.NO_PFN && free.isStorage(frame)) {
+                throw new UntaggableFrame(frame);
+            }
+            return frame;
+        }
+
+        @Override
+        public void freed(FreeFrames free, @PfnNo int frame) {
+            policy.freed(free, frame);
+        }
+
+        @Override
+        public Claim claim() {
+            return policy.claim();
+        }
+
+        @Override
+        public boolean listsStorageAsCma() {
+            return policy.listsStorageAsCma();
+        }
+    }
 
     WorkloadSimulation(Policy policy, Workload workload, WorkloadSize size, long seed) {
         this.policy = policy;
         this.workload = workload;
         this.size = size;
-        // Each pair of a seed and a workload gets its own random sequence.
-        random = new Random(seed * Workload.values().length + workload.ordinal());
-        // The implementation, with this policy in its page allocator.
-        PolicyDesign design = new PolicyDesign(policy);
-        twin = new PolicyTwin(size.bounds(design.claim()), design);
-        faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.chooseMigrationTarget(tagged)));
-        pageActions = new WorkloadPageActions(policy, twin, faults);
-        StorageEvacuation evacuation = new StorageEvacuation(twin, faults);
-        for (int number = 0; number < WorkloadSize.PROGRAMS; number++) {
-            programs.add(new SimulatedProgram(number, workload, size, twin, pageActions, evacuation));
+        workingSet = workload.workingSetPages(size);
+        random = new SplittableRandom(seed * Workload.values().length + workload.ordinal());
+        allocator = policy.create();
+        AtomicReference<@Nullable TwinSteps> created = new AtomicReference<>();
+        manager =
+                new Manager(size.config(workingSet), new MteSlab(), new Checked(allocator), Paths.REFERENCE, kernel -> {
+                    if (!size.isSmall()) {
+                        return new Steps(kernel);
+                    }
+                    TwinSteps steps = new TwinSteps(kernel);
+                    created.set(steps);
+                    return steps;
+                });
+        twin = created.get();
+        for (int number = 0; number < PROGRAMS; number++) {
+            programs.add(new SimulatedProgram(manager, /* pid= */ number + 1, workingSet));
         }
     }
 
     /**
-     * Runs the whole workload. If the implementation <em>diverges</em> from the specification, the run stops there, and
-     * the measurement says at which step.
+     * Returns null if the run was stopped.
+     *
+     * @param progress gets the part of the run that has passed, from 0 to 1
      */
-    PolicyMeasurement run() {
+    @Nullable
+    PolicyMeasurement run(Stop stop, DoubleConsumer progress) {
+        Outcome outcome;
         try {
-            startPrograms();
-            for (int tick = 0; tick < size.ticks(); tick++) {
-                runTick(tick);
+            for (int number = 0; number < PROGRAMS && !stop.shouldStop(); number++) {
+                programs.get(number).start(taggedPages(number));
+                programs.get(number).populate(workingSet);
             }
-        } catch (DivergedException e) {
-            return measurement(e.divergence(), OpText.of(e.op()));
-        }
-        return measurement(/* divergence= */ null, /* divergingStep= */ "");
-    }
-
-    /** Starts the programs in turn. Each faults in its whole working set before the next starts. */
-    private void startPrograms() {
-        for (SimulatedProgram program : programs) {
-            program.start(/* time= */ 0);
-            program.populate(program.workingSetPages());
-        }
-    }
-
-    private void runTick(int tick) {
-        double time = (double) tick / size.ticks();
-        pageActions.releaseDuePins(tick);
-        for (SimulatedProgram program : programs) {
-            program.enableMteIfDue(time);
-            program.populate(PAGES_PER_TICK);
-        }
-        performRandomAction(tick, time);
-    }
-
-    private void performRandomAction(int tick, double time) {
-        // Every value is drawn in every tick, needed or not, so that all policies see the same random sequence.
-        SimulatedProgram program = programs.get(random.nextInt(WorkloadSize.PROGRAMS));
-        Va va = Va.of(random.nextInt(program.workingSetPages()));
-        int roll = random.nextInt(100);
-        int releaseTick = 1 + tick + random.nextInt(MAX_PIN_TICKS);
-        boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
-        // Each action gets its share of the rolls 0 to 99: first exit, then discard, then pin. The rest are writes.
-        int exitsBelow = workload.exitPercent();
-        int discardsBelow = exitsBelow + workload.discardPercent();
-        int pinsBelow = discardsBelow + workload.pinPercent();
-        if (roll < exitsBelow) {
-            program.restart(time);
-        } else if (roll < discardsBelow) {
-            pageActions.discard(program.mm(), va);
-        } else if (roll < pinsBelow) {
-            if (longTerm) {
-                pageActions.pinLongTerm(program.mm(), va);
-            } else {
-                pageActions.pinShortTerm(program.mm(), va, releaseTick);
+            for (; tick < size.ticks() && !stop.shouldStop(); tick++) {
+                runTick();
+                if (tick % Math.ceilDiv(size.ticks(), SAMPLES) == 0) {
+                    samples.add(manager.storageUse());
+                    progress.accept((double) tick / size.ticks());
+                }
             }
-        } else {
-            program.write(va);
-        }
-    }
-
-    private PolicyMeasurement measurement(@Nullable Divergence divergence, String divergingStep) {
-        TagStorageUsage usage = twin.usage();
-        AllocationCounts allocations = pageActions.allocations();
-        long taggedPages = allocations.tagged() - allocations.failedTagged();
-        for (SimulatedProgram program : programs) {
-            taggedPages += program.pagesTaggedByMprotect();
+            if (tick < size.ticks()) {
+                return null;
+            }
+            outcome = figures();
+            if (twin == null) {
+                readBackAndFreeAll();
+            }
+        } catch (TwinSteps.Diverged e) {
+            String step = OpText.of(e.run().ops().getLast());
+            outcome = new Failure(e.getMessage() + ", at " + step, /* isExpected= */ false);
+        } catch (WrongResult | Refused e) {
+            outcome =
+                    new Failure(String.valueOf(e.getMessage()), policy == Policy.NUMA && e instanceof UntaggableFrame);
         }
         return new PolicyMeasurement(
-                policy.name(),
-                policy.description(),
-                /* isExpectedToFail= */ policy.allowsTaggedPageInStorage(),
-                workload,
-                twin.steps(),
-                usage.idleFraction(),
-                usage.unavailableFraction(),
-                usage.dataFraction(),
-                faults.migratedPages(),
-                taggedPages,
-                allocations.tagged(),
-                allocations.failedTagged(),
-                allocations.untagged(),
-                allocations.failedUntagged(),
-                allocations.maxFramesScanned(),
-                faults.maxClaimAttempts(),
-                pageActions.storageFaults(),
-                /* signals= */ pageActions.killedProcesses(),
-                divergence,
-                divergingStep);
+                policy, workload, twin == null ? 0 : twin.ops().size(), outcome);
+    }
+
+    private int taggedPages(int program) {
+        return (int) Math.round(workingSet * workload.taggedFraction(program, (double) tick / size.ticks()));
+    }
+
+    private void runTick() {
+        while (!pending.isEmpty() && pending.element().due() <= tick) {
+            pending.remove().action().run();
+        }
+        for (int number = 0; number < PROGRAMS; number++) {
+            programs.get(number).enableMte(taggedPages(number));
+            programs.get(number).populate(PAGES_PER_TICK);
+        }
+        // The device holds its buffer for the second half of each period.
+        int period = size.dataPages() / BUFFERS;
+        if (tick % period == period / 2) {
+            allocateBuffer();
+        } else if (tick % period == 0) {
+            releaseBuffer();
+        }
+        act(programs.get(random.nextInt(PROGRAMS)), randomPage());
+    }
+
+    /** The hot pages begin each half of the working set, so that a half-tagged program has both kinds. */
+    private int randomPage() {
+        if (random.nextInt(100) >= HOT_PERCENT) {
+            return random.nextInt(workingSet);
+        }
+        return random.nextInt(2) * (workingSet / 2) + random.nextInt(Math.ceilDiv(workingSet, 10));
+    }
+
+    private void act(SimulatedProgram program, int page) {
+        int folio = size.folioPages();
+        int shortTime = Math.max(8, workingSet / 16);
+        if (workload == Workload.CHURN && random.nextInt(workingSet) == 0) {
+            program.restart();
+        } else if (random.nextInt(ONE_DISCARD_IN) == 0) {
+            // Like free and malloc: the pages come back, so memory stays full.
+            int first = page - page % folio;
+            int end = Math.min(first + folio, workingSet);
+            program.discard(first, end);
+            within(shortTime, () -> {
+                for (int again = first; again < end; again++) {
+                    program.write(again);
+                }
+            });
+        } else if (random.nextInt(100) < PIN_PERCENT) {
+            boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
+            program.pin(page, longTerm);
+            within(longTerm ? 16 * shortTime : shortTime, () -> program.unpin(page));
+        } else {
+            program.write(page);
+        }
+    }
+
+    private void within(int ticks, Runnable action) {
+        pending.add(new Pending(tick + 1 + random.nextInt(ticks), tick, action));
+    }
+
+    private void allocateBuffer() {
+        deviceRequests++;
+        try {
+            buffer = manager.cmaAlloc(size.bufferPages());
+        } catch (Refused refused) {
+            SimulatedProgram.requireNoMemory(refused);
+            deviceFailures++;
+        }
+    }
+
+    private void releaseBuffer() {
+        if (buffer >= 0) {
+            manager.cmaRelease(buffer);
+            buffer = -1;
+        }
+    }
+
+    private void readBackAndFreeAll() {
+        releaseBuffer();
+        // A pin could keep a page from its tag storage, and so fail a load.
+        programs.forEach(SimulatedProgram::unpinAll);
+        for (SimulatedProgram program : programs) {
+            program.readBack();
+            program.exit();
+        }
+        long leaked = manager.inUse().orElseThrow();
+        if (leaked != 0) {
+            throw new WrongResult("frames, slots or saved tags are in use after all programs have exited: " + leaked);
+        }
+    }
+
+    private Figures figures() {
+        Map<VmEvent, Long> events = new EnumMap<>(VmEvent.class);
+        for (VmEvent event : VmEvent.values()) {
+            events.put(event, manager.count(event));
+        }
+        double sampledFrames = (double) samples.size() * size.tagPages();
+        return new Figures(
+                samples.stream().mapToLong(StorageUse::data).sum() / sampledFrames,
+                samples.stream().mapToLong(use -> use.free() + use.withheld()).sum() / sampledFrames,
+                samples.stream().mapToLong(StorageUse::withheld).sum() / sampledFrames,
+                events,
+                programs.stream().mapToLong(SimulatedProgram::newlyTaggedPages).sum(),
+                allocator instanceof Policy.PutBack putBack ? putBack.mostLooked() : 1,
+                programs.stream().mapToLong(SimulatedProgram::signals).sum(),
+                deviceRequests,
+                deviceFailures);
     }
 }

@@ -1,34 +1,35 @@
 package dev.pagetwin.checker.reviews.policy;
 
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.spec.tagstorage.Region;
-import java.util.List;
 
 /**
- * The size of the machine and the length of the run, for a simulated mix of programs on which page allocation policies
- * are compared. The machine has data pages and <em>tag storage</em>, the pages for the MTE tags of those data pages.
+ * The machine on which the policies are compared, and the length of a run.
  *
- * @param dataPages the number of data pages, 32 to 768
- * @param ratio the number of data pages whose tags fit in one page of tag storage, 4 to 32. Hardware has 32. A lower
- *     ratio lets a small machine have many pages of tag storage
- * @param pagesPerBlock the pages in a block, the unit in which tag storage is reserved; 1 to 4
- * @param ticks the length of the run, 1 to 100,000. In each tick, one program does one random thing
+ * @param dataPages the frames outside tag storage
+ * @param ratio the data pages whose tags fit in one page of tag storage
+ * @param pagesPerBlock the pages of tag storage that are reserved together
+ * @param ticks the random actions of the programs
  */
 public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int ticks) {
-    /** The default; it runs in tens of seconds. */
-    public static final WorkloadSize DEFAULT =
-            new WorkloadSize(/* dataPages= */ 128, /* ratio= */ 8, /* pagesPerBlock= */ 1, /* ticks= */ 150);
-
-    /** The number of programs. Each runs as one process. */
+    public static final int DEFAULT_PAGES = 128;
     public static final int PROGRAMS = 8;
 
     private static final int MIN_PAGES = 32;
-    private static final int MAX_PAGES = 768;
+
+    /** The specification's cost for a step grows with the machine. */
+    private static final int MAX_SMALL_PAGES = 768;
+
+    /** 4 GiB. */
+    private static final int MAX_PAGES = 1 << 20;
+
     private static final int MIN_RATIO = 4;
+
+    /** With the hardware's ratio, a small machine would have hardly any tag storage. */
+    private static final int SMALL_RATIO = 8;
+
     private static final int LARGEST_BLOCK = 4;
-    private static final int MAX_TICKS = 100_000;
+    private static final int MAX_TICKS = 100_000_000;
 
     /** @throws IllegalArgumentException if a value is out of range; the message gives the range */
     public WorkloadSize {
@@ -44,48 +45,41 @@ public record WorkloadSize(int dataPages, int ratio, int pagesPerBlock, int tick
         }
     }
 
-    /** The pages of tag storage: enough whole blocks for the tags of all data pages. */
-    public int tagPages() {
-        int dataPagesPerBlock = ratio * pagesPerBlock;
-        // Round up.
-        int blocks = Math.ceilDiv(dataPages, dataPagesPerBlock);
-        return blocks * pagesPerBlock;
+    public static int defaultRatio(int dataPages) {
+        return dataPages <= MAX_SMALL_PAGES ? SMALL_RATIO : Region.RATIO;
     }
 
-    /** All pages. */
+    /** Whether the specification judges each step. */
+    public boolean isSmall() {
+        return dataPages <= MAX_SMALL_PAGES;
+    }
+
+    /** The pages of tag storage: whole blocks, for the tags of all data pages. */
+    public int tagPages() {
+        return Math.ceilDiv(dataPages, ratio * pagesPerBlock) * pagesPerBlock;
+    }
+
     public int totalPages() {
         return dataPages + tagPages();
     }
 
-    /** The virtual pages of each process. All processes together can map about an eighth more than the machine has. */
-    public int vmaPages() {
-        return totalPages() * 9 / 8 / PROGRAMS + 1;
+    /** The pages of a large folio: 64K, or less where that would be a whole working set. */
+    public int folioPages() {
+        return isSmall() ? 4 : 16;
     }
 
-    /**
-     * The dimensions of the model's machine for this size.
-     *
-     * @param claim when the kernel reserves tag storage for tags, such as on demand or at boot
-     */
-    public Bounds bounds(Claim claim) {
-        // The data pages start at PFN 0, and the tag storage follows them.
-        Region region = new Region(
-                /* memStart= */ 0,
-                /* memPages= */ dataPages,
-                /* tagStart= */ dataPages,
-                tagPages(),
-                pagesPerBlock,
-                ratio);
-        // One more address space is for the parent process, which forks the programs.
-        return new Bounds(
-                        /* mms= */ PROGRAMS + 1,
-                        /* vas= */ vmaPages(),
-                        /* pages= */ totalPages(),
-                        /* slots= */ 1,
-                        /* granules= */ 1,
-                        /* tags= */ 2,
-                        /* data= */ 2,
-                        Profile.DEFAULT.withClaim(claim))
-                .withRegions(List.of(region));
+    /** The pages of the device's buffer: 32 MiB of 4 GiB. */
+    public int bufferPages() {
+        return Math.max(4, dataPages / 128);
+    }
+
+    /** @param virtualPages the pages that a process can map */
+    Config config(int virtualPages) {
+        // One more process forks the programs. Contpte would cost time and change no figure.
+        return Config.ofFrames(dataPages)
+                .withProcesses(PROGRAMS + 1, virtualPages)
+                .withLargeFolios(Integer.numberOfTrailingZeros(folioPages()), /* ptesInBlock= */ 1)
+                .withCma(dataPages / 4)
+                .withLentTagStorage(ratio, pagesPerBlock);
     }
 }

@@ -4,14 +4,16 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Failure;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Figures;
 import dev.pagetwin.checker.reviews.policy.WorkloadSize;
+import dev.pagetwin.impl.manager.VmEvent;
 import java.util.List;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The JSON form of a {@link PoliciesReport}, which compares page allocation policies on several simulated workloads.
- * The policies differ in how they lend <em>tag storage</em>, the memory for MTE tags, to data pages.
+ * The JSON form of a {@link PoliciesReport}.
  *
  * <p>The names of the records' components are the JSON keys. {@code @Json.Inline} puts the entries of a component
  * directly into the enclosing object.
@@ -36,7 +38,7 @@ final class PoliciesJson {
      * The whole report.
      *
      * @param model a description in words of the machine and its programs
-     * @param steps the steps of all runs together
+     * @param steps the steps that the specification has judged in all runs; 0 on a large machine
      */
     private record Document(
             String command,
@@ -74,7 +76,7 @@ final class PoliciesJson {
      *
      * @param how the policy's description
      * @param answer the verdict, PASS or FAIL
-     * @param divergence how the implementation has differed from the specification; null if the run has passed
+     * @param divergence why the run has failed; null if it has passed
      * @param metrics the measurements; null if the run has failed
      */
     private record RowJson(
@@ -88,31 +90,21 @@ final class PoliciesJson {
         static RowJson of(PolicyMeasurement row) {
             return new RowJson(
                     row.workload().text(),
-                    row.policy(),
-                    row.description(),
+                    row.policy().text(),
+                    row.policy().description(),
                     row.steps(),
                     ReviewVerdicts.ofSimulation(row).name(),
-                    row.passed() ? null : PoliciesReport.verdictText(row),
-                    row.passed() ? MetricsJson.of(row) : null);
+                    row.outcome() instanceof Failure failure ? failure.reason() : null,
+                    row.outcome() instanceof Figures figures ? MetricsJson.of(figures) : null);
         }
     }
 
     /**
-     * The measurements of one run.
+     * The columns of the report's tables.
      *
-     * @param idle the average share of tag storage that held neither tags nor data
-     * @param kept the average share of tag storage that was idle, and yet unavailable for data
-     * @param data the average share of tag storage that held data
-     * @param moved the pages that were migrated
-     * @param tagged the pages that became tagged
-     * @param askedTagged the allocations of tagged pages
-     * @param refusedTagged how many of those allocations failed
-     * @param askedData the allocations of untagged pages
-     * @param refusedData how many of those allocations failed
-     * @param looked the most free frames that one allocation looked at
-     * @param tries the most attempts of one fault to reserve one block
-     * @param waits the faults on a page that had no tag storage yet
-     * @param signals how many of those faults ended in a signal
+     * @param moved the pages that were migrated for tags; the table divides this by {@code tagged}
+     * @param askedTagged the pages that were allocated in tagged VMAs
+     * @param askedData the pages that were allocated in other VMAs
      */
     private record MetricsJson(
             double idle,
@@ -121,28 +113,34 @@ final class PoliciesJson {
             long moved,
             long tagged,
             long askedTagged,
-            long refusedTagged,
             long askedData,
-            long refusedData,
+            long swappedOut,
+            long swappedIn,
             long looked,
-            long tries,
             long waits,
-            long signals) {
-        static MetricsJson of(PolicyMeasurement row) {
+            long signals,
+            long movedForPins,
+            long askedDevice,
+            long refusedDevice,
+            long movedForDevice) {
+        static MetricsJson of(Figures figures) {
             return new MetricsJson(
-                    rounded(row.idleFraction()),
-                    rounded(row.unavailableFraction()),
-                    rounded(row.dataFraction()),
-                    row.migratedPages(),
-                    row.taggedPages(),
-                    row.taggedAllocations(),
-                    row.failedTaggedAllocations(),
-                    row.untaggedAllocations(),
-                    row.failedUntaggedAllocations(),
-                    row.maxFramesScanned(),
-                    row.maxClaimAttempts(),
-                    row.storageFaults(),
-                    row.signals());
+                    rounded(figures.idle()),
+                    rounded(figures.withheld()),
+                    rounded(figures.data()),
+                    figures.count(VmEvent.MIGRATION_FOR_TAGS),
+                    figures.taggedPages(),
+                    figures.count(VmEvent.TAGGED_ALLOCATION),
+                    figures.count(VmEvent.UNTAGGED_ALLOCATION),
+                    figures.count(VmEvent.SWAP_OUT),
+                    figures.count(VmEvent.SWAP_IN),
+                    figures.mostLooked(),
+                    figures.count(VmEvent.STORAGE_FAULT),
+                    figures.signals(),
+                    figures.count(VmEvent.MIGRATION_FOR_PIN),
+                    figures.deviceRequests(),
+                    figures.deviceFailures(),
+                    figures.count(VmEvent.MIGRATION_FOR_DEVICE));
         }
     }
 
