@@ -17,8 +17,8 @@ public interface AllocationPolicy {
     };
 
     /**
-     * Takes 2^order frames from {@code free}, and returns the first. On -1 the manager falls back to a single page,
-     * and for that reclaims and asks again.
+     * Takes 2^order frames from {@code free}, and no others, and returns the first. On -1 the manager falls back to a
+     * single page, and for that reclaims and asks again.
      *
      * @param tagged whether the folio will have tags, and so must not lie in tag storage
      */
@@ -36,5 +36,14 @@ public interface AllocationPolicy {
     /** Whether tag storage is on the free lists of {@link Area#CMA}. {@link Area#STORAGE} is then empty. */
     default boolean listsStorageAsCma() {
         return false;
+    }
+
+    /** The manager throws this for frames that {@link #allocate} must not return. It is of no use afterwards. */
+    final class BadPolicy extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        BadPolicy(String message) {
+            super(message);
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.impl.manager;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.IntPredicate;
 import org.apiguardian.api.API;
@@ -31,6 +32,8 @@ public final class FreeFrames {
     /** For each frame, how many calls of {@link #withhold} keep it off the lists. */
     private final byte[] holds;
 
+    private int lastTaken;
+
     FreeFrames(Config config, AllocationPolicy policy, KernelView view) {
         this.config = config;
         this.policy = policy;
@@ -58,17 +61,19 @@ public final class FreeFrames {
     }
 
     public @PfnNo int take(Area area, int order) {
-        return Ids.pfn(listsOf(area).take(order));
+        return taken(listsOf(area).take(order));
     }
 
     /** Puts each free run back at the tail of its list, until {@code accepts} likes the first frame of one. */
     public @PfnNo int take(Area area, int order, IntPredicate accepts) {
-        return Ids.pfn(listsOf(area).take(order, accepts));
+        return taken(listsOf(area).take(order, accepts));
     }
 
     /** Takes these very frames, if they are aligned and all free. */
     public boolean takeAt(@PfnNo int first, int order) {
-        return listsWith(first).takeAt(first, order);
+        boolean wasFree = listsWith(first).takeAt(first, order);
+        taken(wasFree ? first : Buddy.NONE);
+        return wasFree;
     }
 
     /** Takes ordinary memory or CMA. As {@code __rmqueue} does, tries CMA first if it has most of the free frames. */
@@ -78,7 +83,7 @@ public final class FreeFrames {
         if (frame == Buddy.NONE) {
             frame = cmaFirst ? ordinary.take(order) : takeCmaOutsideStorage(order);
         }
-        return Ids.pfn(frame);
+        return taken(frame);
     }
 
     private int takeCmaOutsideStorage(int order) {
@@ -104,7 +109,29 @@ public final class FreeFrames {
     /** What the policy chooses, without reclaim. */
     @PfnNo
     int allocate(int order, boolean tagged) {
-        return policy.allocate(this, order, tagged);
+        int listed = countAll();
+        @PfnNo int first = policy.allocate(this, order, tagged);
+        int taken = listed - countAll();
+        if (taken != (first == Ids.NO_PFN ? 0 : 1 << order) || (taken > 0 && first != lastTaken)) {
+            throw new BadPolicy("returns " + first + " for order " + order + ", but has taken " + taken + " frames"
+                    + (taken > 0 ? " from frame " + lastTaken : ""));
+        }
+        if (tagged && first + taken > config.frames()) {
+            throw new BadPolicy("gives a tagged page frame " + Math.max(first, config.frames())
+                    + ", which is tag storage and cannot have tags");
+        }
+        return first;
+    }
+
+    int countAll() {
+        return ordinary.freeCount() + cma.freeCount() + storage.freeCount();
+    }
+
+    private @PfnNo int taken(int first) {
+        if (first != Buddy.NONE) {
+            lastTaken = first;
+        }
+        return Ids.pfn(first);
     }
 
     /** Lists a frame that the kernel has freed, or that was taken and never passed to a step. */

@@ -9,7 +9,6 @@ import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSlab;
-import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.shared.Paths;
@@ -69,6 +68,11 @@ public final class Manager implements Memory {
     }
 
     /** @param policy a fresh instance, if it has state */
+    public Manager(Config config, AllocationPolicy policy) {
+        this(config, new MteSlab(), policy);
+    }
+
+    /** Takes both a design and a policy. */
     public Manager(Config config, ArchHooks design, AllocationPolicy policy) {
         this(config, design, policy, Paths.REFERENCE, Steps::new);
     }
@@ -368,10 +372,8 @@ public final class Manager implements Memory {
 
     @Override
     public OptionalLong inUse() {
-        long frames = config.allFrames() - storageUse().withheld();
-        for (Area area : Area.values()) {
-            frames -= parts.frames.count(area);
-        }
+        long frames =
+                config.allFrames() - parts.frames.countAll() - storageUse().withheld();
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
         long framesAndSlots = frames + config.slots() - parts.slots.freeCount();

@@ -14,9 +14,6 @@ import java.util.function.IntSupplier;
 
 /** Frees frames: by the clock algorithm under pressure, and for {@code MADV_PAGEOUT}. */
 final class Reclaimer {
-    /** The first turn of the hand may only clear reference bits, and the second may only split folios. */
-    private static final int TURNS = 3;
-
     private final Parts parts;
     private final KernelView view;
     private final Steps steps;
@@ -39,11 +36,18 @@ final class Reclaimer {
     int reclaimFor(IntSupplier take, @PfnNo int keep) {
         parts.count(VmEvent.ALLOCATION_STALL, 1);
         int frames = parts.referenced.length;
-        for (int left = TURNS * frames; left > 0; left--) {
+        // A whole turn that changes nothing shows that nothing is left to reclaim.
+        for (int unchanged = 0; unchanged < frames; unchanged++) {
             @PfnNo int frame = Ids.pfn(hand);
             hand = hand + 1 == frames ? 0 : hand + 1;
-            boolean isCandidate = !view.isFree(frame) && view.head(frame) == frame && view.pincount(frame) == 0;
-            if (isCandidate && !testAndClearReferenced(frame) && shrink(frame, keep)) {
+            if (view.isFree(frame) || view.head(frame) != frame || view.pincount(frame) > 0) {
+                continue;
+            }
+            // Without a slot, the few pages that can still go get no second chance.
+            if (hasFreeSlot() && testAndClearReferenced(frame)) {
+                unchanged = -1;
+            } else if (shrink(frame, keep)) {
+                unchanged = -1;
                 int taken = take.getAsInt();
                 if (taken != Ids.NO_PFN) {
                     return Ids.pfn(taken);

@@ -139,6 +139,9 @@ public final class AddressSpaces {
 
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
+        if (max == 1) {
+            return 1;
+        }
         int index = mm * pagesPerMm + va;
         // Compare the flags of each page with the flags of the next page. The first page that differs from its
         // successor is the last page of the run. mismatch() returns -1 if no page differs.

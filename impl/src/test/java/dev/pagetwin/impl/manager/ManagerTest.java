@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
+import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.impl.manager.Manager.StorageUse;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.memory.Memory;
@@ -295,6 +297,33 @@ class ManagerTest {
         manager.swapoff();
         manager.munmap(0, 0, 9);
         assertThat(manager.inUse()).hasValue(0);
+    }
+
+    @Test
+    void aPolicyIsBlamedForFramesThatItMustNotReturn() {
+        assertBlamed((_, _, _) -> 1000, "returns 1000 for order 0, but has taken 0 frames");
+        assertBlamed(
+                (free, _, _) -> free.take(Area.ORDINARY, 1),
+                "returns 0 for order 0, but has taken 2 frames from frame 0");
+        assertBlamed(
+                (free, order, _) -> free.take(Area.ORDINARY, order) + 1,
+                "returns 1 for order 0, but has taken 1 frames from frame 0");
+        assertBlamed(
+                (free, order, _) -> free.take(Area.STORAGE, order),
+                "gives a tagged page frame 64, which is tag storage and cannot have tags");
+    }
+
+    private static void assertBlamed(AllocationPolicy policy, String message) {
+        assertThatThrownBy(() -> fill(new Manager(LENDING, policy), 0, 1, /* tagged= */ true))
+                .isInstanceOf(BadPolicy.class)
+                .hasMessage(message);
+    }
+
+    @Test
+    void twoManagersCannotShareADesign() {
+        MteSlab design = new MteSlab();
+        new Manager(LENDING, design);
+        assertThatThrownBy(() -> new Manager(LENDING, design)).hasMessageStartingWith("each kernel needs its own");
     }
 
     @Test

@@ -135,7 +135,7 @@ public interface Memory extends AutoCloseable {
     @Override
     default void close() {}
 
-    /** A pointer to the byte {@code offset} of a page. */
+    /** A pointer to {@code offset} bytes after the start of a page, with the low four bits of {@code tag}. */
     static long pointer(int page, int offset, int tag) {
         return (long) (tag & 15) << 56 | (long) page * PAGE + offset;
     }

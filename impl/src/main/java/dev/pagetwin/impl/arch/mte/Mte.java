@@ -24,8 +24,13 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 public abstract class Mte implements ArchHooks {
     private @MonotonicNonNull ArchEnv env;
 
+    /** @throws IllegalStateException if this instance already serves another kernel */
     @Override
     public final void attach(ArchEnv value) {
+        if (env != null && env != value) {
+            throw new IllegalStateException(
+                    "each kernel needs its own instance of " + getClass().getName());
+        }
         env = value;
     }
 

@@ -248,7 +248,12 @@ public class Migrate extends KernelPath {
             // The folio may be copied to the destination that it has, but it cannot get a second destination.
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }
-        return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
+        // To ask whether the folio needs tags takes a search, which a destination that can have them spares.
+        Rejection ifTagged = k.guards.canAllocate(to, k.frames.order(pfn), /* tagged= */ true);
+        if (ifTagged != Rejection.NOT_TAGGABLE || needsTaggableDestination(pfn)) {
+            return ifTagged;
+        }
+        return k.guards.canAllocate(to, k.frames.order(pfn), /* tagged= */ false);
     }
 
     /**

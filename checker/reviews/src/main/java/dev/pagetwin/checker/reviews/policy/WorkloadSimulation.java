@@ -8,17 +8,14 @@ import dev.pagetwin.checker.model.twin.TwinSteps;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Failure;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Figures;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Outcome;
-import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
-import dev.pagetwin.impl.manager.FreeFrames;
+import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
 import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.impl.manager.Manager.StorageUse;
 import dev.pagetwin.impl.manager.Steps;
 import dev.pagetwin.impl.manager.VmEvent;
 import dev.pagetwin.impl.path.shared.Paths;
-import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.memory.Memory.Refused;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,47 +74,11 @@ final class WorkloadSimulation {
     private record Pending(int due, int since, Runnable action) {}
 
     /** Ends a run as a failure. */
-    static class WrongResult extends RuntimeException {
+    static final class WrongResult extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         WrongResult(String message) {
             super(message);
-        }
-    }
-
-    private static final class UntaggableFrame extends WrongResult {
-        private static final long serialVersionUID = 1;
-
-        UntaggableFrame(int frame) {
-            super("gives a tagged page frame " + frame + ", which is tag storage and cannot have tags");
-        }
-    }
-
-    /** Blames the policy for a frame that the kernel would reject. */
-    private record Checked(AllocationPolicy policy) implements AllocationPolicy {
-        /** @throws UntaggableFrame if a tagged page gets tag storage */
-        @Override
-        public @PfnNo int allocate(FreeFrames free, int order, boolean tagged) {
-            @PfnNo int frame = policy.allocate(free, order, tagged);
-            if (tagged && frame != Ids.NO_PFN && free.isStorage(frame)) {
-                throw new UntaggableFrame(frame);
-            }
-            return frame;
-        }
-
-        @Override
-        public void freed(FreeFrames free, @PfnNo int frame) {
-            policy.freed(free, frame);
-        }
-
-        @Override
-        public Claim claim() {
-            return policy.claim();
-        }
-
-        @Override
-        public boolean listsStorageAsCma() {
-            return policy.listsStorageAsCma();
         }
     }
 
@@ -129,15 +90,14 @@ final class WorkloadSimulation {
         random = new SplittableRandom(seed * Workload.values().length + workload.ordinal());
         allocator = policy.create();
         AtomicReference<@Nullable TwinSteps> created = new AtomicReference<>();
-        manager =
-                new Manager(size.config(workingSet), new MteSlab(), new Checked(allocator), Paths.REFERENCE, kernel -> {
-                    if (!size.isSmall()) {
-                        return new Steps(kernel);
-                    }
-                    TwinSteps steps = new TwinSteps(kernel);
-                    created.set(steps);
-                    return steps;
-                });
+        manager = new Manager(size.config(workingSet), new MteSlab(), allocator, Paths.REFERENCE, kernel -> {
+            if (!size.isSmall()) {
+                return new Steps(kernel);
+            }
+            TwinSteps steps = new TwinSteps(kernel);
+            created.set(steps);
+            return steps;
+        });
         twin = created.get();
         for (int number = 0; number < PROGRAMS; number++) {
             programs.add(new SimulatedProgram(manager, /* pid= */ number + 1, workingSet));
@@ -174,9 +134,8 @@ final class WorkloadSimulation {
         } catch (TwinSteps.Diverged e) {
             String step = OpText.of(e.run().ops().getLast());
             outcome = new Failure(e.getMessage() + ", at " + step, /* isExpected= */ false);
-        } catch (WrongResult | Refused e) {
-            outcome =
-                    new Failure(String.valueOf(e.getMessage()), policy == Policy.NUMA && e instanceof UntaggableFrame);
+        } catch (WrongResult | BadPolicy | Refused e) {
+            outcome = new Failure(String.valueOf(e.getMessage()), policy == Policy.NUMA && e instanceof BadPolicy);
         }
         return new PolicyMeasurement(
                 policy, workload, twin == null ? 0 : twin.ops().size(), outcome);
