@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -63,8 +64,8 @@ final class BudgetedSearch {
 
     private final long startNanos = System.nanoTime();
 
-    /** The user's {@code --steps}, or else the default number. */
-    private final long budgetSteps;
+    /** When the user's {@code --for} is up. It begins with the first turn. */
+    private @MonotonicNonNull Limit timeLimit;
 
     /** The steps that the extensions for what is untested have added to the budget. */
     private long extraSteps;
@@ -87,17 +88,68 @@ final class BudgetedSearch {
         this.untested = new SearchGaps(search, checksChosenDesign);
         this.knownFailures = knownFailures;
         this.context = context;
-        this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());
     }
 
-    /** Returns the first new failure, or null. */
+    /** Goes on until about so many runs after the replays are done. Returns the first new failure, or null. */
     @Nullable
-    FailingRun run() {
+    FailingRun runFirst(long runs) {
+        Limit rest = restOfBudget(runs);
+        return isSpent(rest)
+                ? null
+                : withClearCause(searchForNewFailure(rest.pausingAt(schedule.replayCount() + runs)));
+    }
+
+    boolean isSpent() {
+        return isSpent(restOfBudget(/* runs= */ 0));
+    }
+
+    /** Even the smallest budget gets one turn. */
+    private boolean isSpent(Limit rest) {
+        return search.runs() > 0 && rest.isReached(/* stepsDone= */ 0);
+    }
+
+    private Limit restOfBudget(long runs) {
         Duration time = context.budget().time();
-        FailingRun found = searchForNewFailure(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time));
+        if (time == null) {
+            long stepsLeft = budgetSteps(runs) - search.coverage().steps();
+            return Limit.ofSteps(stepsLeft).withStopSignal(context.stop());
+        }
+        if (timeLimit == null) {
+            timeLimit = Limit.ofTime(time).withStopSignal(context.stop());
+        }
+        return timeLimit;
+    }
+
+    private long budgetSteps(long runs) {
+        Long chosen = context.budget().steps();
+        return chosen == null ? defaultSteps(runs) : chosen;
+    }
+
+    /**
+     * The default budget depends on the exhaustive runs, which take long to plan. So a search that has not come to
+     * them, and will not within {@code runs}, gets a lower bound.
+     */
+    private long defaultSteps(long runs) {
+        boolean isEarly = Math.max(runs, search.runs() - schedule.replayCount()) <= RunSchedule.RUNS_BEFORE_EXHAUSTIVE;
+        return isEarly ? schedule.defaultRandomSteps() : schedule.defaultSteps();
+    }
+
+    /** Spends the rest of the budget. Returns the first new failure, or null. */
+    @Nullable
+    FailingRun runToEnd() {
+        FailingRun found = runFirst(RunSchedule.RUNS_BEFORE_EXHAUSTIVE);
+        if (found != null) {
+            return found;
+        }
+        Limit rest = restOfBudget(Long.MAX_VALUE);
+        found = isSpent(rest) ? null : searchForNewFailure(rest);
         while (found == null && mayExtend() && untested.hasGap()) {
             found = extendForUntested();
         }
+        return withClearCause(found);
+    }
+
+    private @Nullable FailingRun withClearCause(@Nullable FailingRun found) {
         if (found == null || hasClearCause(found)) {
             return found;
         }
@@ -182,7 +234,7 @@ final class BudgetedSearch {
         String text = steps == 0 ? activity : Phrases.count(steps, "random step");
         Duration time = context.budget().time();
         if (time == null) {
-            context.progress().at(text, steps, budgetSteps + extraSteps);
+            context.progress().at(text, steps, budgetSteps(/* runs= */ 0) + extraSteps);
         } else {
             context.progress().at(text, System.nanoTime() - startNanos, time.toNanos());
         }
@@ -192,15 +244,21 @@ final class BudgetedSearch {
     String describeBudget() {
         Duration time = context.budget().time();
         if (time == null) {
-            return String.format(Locale.ROOT, "%,d steps", budgetSteps);
+            Long steps = context.budget().steps();
+            return steps == null ? "the default steps" : String.format(Locale.ROOT, "%,d steps", steps);
         }
         long millis = time.toMillis();
         return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
     }
 
-    /** The steps that have run, as a fraction of the default number of steps. The result is at most 1. */
-    double fractionOfDefaultSteps() {
-        return Math.min(1, (double) search.coverage().steps() / schedule.defaultSteps());
+    /** Whether the budget is sure to have the default's steps. */
+    boolean hasDefaultStepsOrMore() {
+        return context.budget().time() == null && budgetSteps(Long.MAX_VALUE) >= schedule.defaultSteps();
+    }
+
+    /** The steps that have run, as a share of the default's, from 0 to 1. */
+    double shareOfDefaultBudget() {
+        return Math.min(1, (double) search.coverage().steps() / defaultSteps(/* runs= */ 0));
     }
 
     /** The steps that were added to the budget because something was still untested. */

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.model.cex.CexFile;
@@ -24,9 +26,11 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -63,9 +67,15 @@ public final class CexFileReplayer {
     /** What {@link #replayOnDesign} has run, except skipped files. {@link #showDesignOutput} runs these again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
-    private CexFileReplayer(@Nullable Design chosenDesign, Compare compare, RunContext context) {
+    private final RunContext context;
+
+    /** The ids of the seeded bugs whose files a short check has left out. */
+    private final Set<String> bugsLeftOut = new HashSet<>();
+
+    CexFileReplayer(@Nullable Design chosenDesign, Compare compare, RunContext context) {
         this.chosenDesign = chosenDesign;
         this.compare = compare;
+        this.context = context;
         this.stepFiles =
                 new StepFileRunner(chosenDesign == null ? Designs.reference() : chosenDesign, compare, context);
     }
@@ -78,19 +88,40 @@ public final class CexFileReplayer {
     static CexFileReplayer replayAll(
             List<Path> files, @Nullable Design chosenDesign, Compare compare, RunContext context) {
         CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare, context);
+        replayer.replay(files, /* isAlone= */ files.size() == 1, context.progress());
+        replayer.reportUnrunFiles();
+        return replayer;
+    }
+
+    /** @param isAlone whether there is no other file. A litmus test is then refused, and not skipped */
+    void replay(List<Path> files, boolean isAlone, Progress progress) {
         for (int i = 0; i < files.size() && !context.stop().shouldStop(); i++) {
             Path file = files.get(i);
-            context.progress().at("replaying " + file.getFileName(), i, files.size());
-            if (files.size() > 1 && CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
-                replayer.unrun.skip(file.toString(), UnrunFiles.NEEDS_RUN);
+            progress.at("replaying " + file.getFileName(), i, files.size());
+            if (!isAlone && CexFiles.hasSuffix(file, CexFiles.LITMUS)) {
+                unrun.skip(file.toString(), UnrunFiles.NEEDS_RUN);
             } else {
-                replayer.unrun.attempt(file.toString(), file, () -> replayer.replayFile(file));
+                unrun.attempt(file.toString(), file, () -> replayFile(file));
             }
         }
-        replayer.unrun.rejectIfNothingRuns(replayer.tests.size());
-        replayer.unrun.reportErrors(context);
-        replayer.tests.addAll(replayer.unrun.results());
-        return replayer;
+    }
+
+    /** Notes that these files of seeded bugs exist, though they have not run. */
+    void leaveOut(List<Path> seededFiles) {
+        SeededBugs.ALL.stream()
+                .filter(bug -> seededFiles.contains(bug.file()))
+                .forEach(bug -> bugsLeftOut.add(bug.id()));
+    }
+
+    /**
+     * Call this once, after the last file.
+     *
+     * @throws BadInput if all tests were refused
+     */
+    void reportUnrunFiles() {
+        unrun.rejectIfNothingRuns(tests.size() + bugsLeftOut.size());
+        unrun.reportErrors(context);
+        tests.addAll(unrun.results());
     }
 
     private void replayFile(Path path) {
@@ -228,11 +259,13 @@ public final class CexFileReplayer {
         int testsRun = (int) tests.stream()
                 .filter(test -> !test.isSkipped() && !test.isInconclusive())
                 .count();
+        Map<String, Boolean> caught = chosenDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>();
+        caught.keySet().removeAll(bugsLeftOut);
         return new ReplaySummary(
                 testsRun,
                 /* filesAsExpected= */ testsRun - problems.size(),
                 problems,
-                chosenDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>(),
+                caught,
                 /* ranOnChosenDesign= */ chosenDesign != null,
                 countSkipsByReason());
     }

@@ -17,7 +17,6 @@ import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The failure that has ended a {@link RandomCheck}. The factory methods shrink the failure, and write its
@@ -54,12 +53,9 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      *
      * @param compare what is compared after each step of the reference implementation
      */
-    static @Nullable ShrunkFailure ofSuite(SuiteCheck.Result suite, Compare compare, RunContext context) {
-        PlannedRun failedRun = suite.failedRun();
-        RandomSearch.FailingRun found = suite.failure();
-        if (failedRun == null || found == null) {
-            return null;
-        }
+    static ShrunkFailure ofSuite(SuiteCheck.Failure suite, Compare compare, RunContext context) {
+        PlannedRun failedRun = suite.run();
+        RandomSearch.FailingRun found = suite.found();
         RandomSearch.FailingRun failureOfReference = found.failureOnReference();
         if (failureOfReference != null) {
             return shrinkOnce(Designs.reference(), compare, failureOfReference, context);

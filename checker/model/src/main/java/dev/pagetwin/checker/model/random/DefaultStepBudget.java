@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.model.random;
 
 import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Presets;
-import java.util.List;
 
 /**
  * Computes how many steps a random search takes if the user gives no budget. The number depends on the design (the
@@ -24,16 +22,16 @@ final class DefaultStepBudget {
 
     private DefaultStepBudget() {}
 
-    /** The steps for random runs, plus the steps that the exhaustive runs are expected to take. */
-    static long compute(Design design, List<ExhaustiveRun> exhaustiveRuns) {
-        long steps = stepsForRandomRuns(design);
-        for (ExhaustiveRun exhaustiveRun : exhaustiveRuns) {
-            steps += exhaustiveRun.expectedSteps();
+    /** The exhaustive runs are spread over so many runs, which the default budget is sure to reach. */
+    static int spanOfExhaustiveRuns(Design design) {
+        if (design.stepCost() > 1) {
+            return 400;
         }
-        return steps;
+        return design.hasOnlyArchHooks() ? 1_400 : 6_000;
     }
 
-    private static long stepsForRandomRuns(Design design) {
+    /** The budget without the exhaustive runs. */
+    static long stepsForRandomRuns(Design design) {
         // stepCost() is the time of a step, relative to the reference implementation.
         boolean isWrittenInC = design.stepCost() > 1;
         if (isWrittenInC) {

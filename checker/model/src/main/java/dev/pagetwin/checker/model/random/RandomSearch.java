@@ -139,10 +139,10 @@ public final class RandomSearch {
         long stepsBefore = coverage.steps();
         // The replays may have used up the time limit. Run one round even then, so that some random steps are tested.
         boolean ignoresTimeLimit = limit.steps() > 0 && !limit.stop().shouldStop();
-        while (ignoresTimeLimit || !limit.isReached(coverage.steps() - stepsBefore)) {
+        while (runs < limit.pauseAt() && (ignoresTimeLimit || !limit.isReached(coverage.steps() - stepsBefore))) {
             ignoresTimeLimit = false;
             long stepsSpent = coverage.steps() - stepsBefore;
-            List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
+            List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent, limit.pauseAt());
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.BatchResult executed = result.get();
                 runs += executed.totals().runs();
@@ -163,11 +163,14 @@ public final class RandomSearch {
      * assuming that each run takes its maximum number of steps. So only a lone batch can reach the limit, and the
      * batches need not share it out.
      */
-    private List<RunBatch> nextBatches(long seed, long stepsLeft) {
+    private List<RunBatch> nextBatches(long seed, long stepsLeft, long pauseAt) {
         List<RunBatch> batches = new ArrayList<>();
         long worstCaseSteps = 0;
         while (batches.size() < workers.batchesAtOnce()) {
             long firstRun = runs + (long) RUNS_PER_BATCH * batches.size();
+            if (firstRun >= pauseAt) {
+                break;
+            }
             RunBatch batch = new RunBatch(seed, firstRun, RUNS_PER_BATCH, /* maxSteps= */ stepsLeft);
             for (int i = 0; i < batch.runs(); i++) {
                 worstCaseSteps += batch.planRun(schedule, i).maxSteps();

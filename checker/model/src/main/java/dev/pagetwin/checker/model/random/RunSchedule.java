@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  *       keeps as tests. All replays come first.
  *   <li>A {@link StressRun} is a long run on a machine of realistic size. {@link StressLaps} says when these are due.
  *   <li>An {@link ExhaustiveRun} works through a fixed list of cases, such as all points at which a call can be
- *       interrupted. Each is due once, early in the search.
+ *       interrupted. Each is due once, spread over the first part of the search.
  *   <li>All other runs are <em>short runs</em> on small machines. Some are <em>mutants</em>, which vary the steps of
  *       an earlier short run. The {@link ShortRunPlanner} plans the rest.
  * </ol>
@@ -48,8 +48,11 @@ public final class RunSchedule {
     /** One in so many runs that {@link #planRetry} plans is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
-    /** The exhaustive runs are mixed evenly with short runs, and are done after this many runs of these two kinds. */
-    private static final int EXHAUSTIVE_RUNS_DONE_AFTER = 600;
+    /** The runs, after the replays, of a check's first turn. */
+    public static final int FIRST_SHORT_RUNS = 96;
+
+    /** So many runs after the replays are not exhaustive. They find most mistakes sooner than those are planned. */
+    public static final int RUNS_BEFORE_EXHAUSTIVE = 2 * FIRST_SHORT_RUNS;
 
     /**
      * Neighbours in the lists of presets and cases are similar. To get variety early, run i takes the element
@@ -85,7 +88,9 @@ public final class RunSchedule {
     /** Knows when a stress run is due, and on which machine. */
     private final StressLaps stressLaps;
 
-    private final List<ExhaustiveRun> exhaustiveRuns;
+    private final Lazy<List<ExhaustiveRun>> exhaustiveRuns;
+
+    private final Lazy<Long> defaultRandomSteps;
 
     /**
      * Plans a search whose runs all take random steps from boot, in one preset that is used exactly as it is given.
@@ -142,7 +147,8 @@ public final class RunSchedule {
         this.shortRunPlanner = new ShortRunPlanner(startPlanner, startsAtBoot, replayStarts, variants, isFullSearch);
         this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
         this.stressRunPlanner = new StressRunPlanner(design, compare, stressLaps, cpuChooser);
-        this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
+        this.defaultRandomSteps = new Lazy<>(() -> DefaultStepBudget.stepsForRandomRuns(design));
+        this.exhaustiveRuns = new Lazy<>(() -> isFullSearch ? ExhaustiveRun.all(design) : List.of());
     }
 
     /** A schedule for the same design in other presets, without replays. */
@@ -209,14 +215,18 @@ public final class RunSchedule {
 
     /** How many of the first {@code runs} runs are exhaustive. {@code runs} counts no replays and no stress runs. */
     private long exhaustiveRunsAmongFirst(long runs) {
-        int total = exhaustiveRuns.size();
-        int doneAfter = Math.max(total, EXHAUSTIVE_RUNS_DONE_AFTER);
-        return Math.min(total, runs * total / doneAfter);
+        if (runs <= RUNS_BEFORE_EXHAUSTIVE) {
+            return 0;
+        }
+        int total = exhaustiveRuns.get().size();
+        int span = Math.max(total, DefaultStepBudget.spanOfExhaustiveRuns(design));
+        return Math.min(total, (runs - RUNS_BEFORE_EXHAUSTIVE) * total / span);
     }
 
     /** Plans the exhaustive run that follows {@code index} other exhaustive runs. */
     private PlannedRun planExhaustiveRun(long index) {
-        ExhaustiveRun exhaustive = exhaustiveRuns.get((int) (index * PRIME_STRIDE % exhaustiveRuns.size()));
+        List<ExhaustiveRun> planned = exhaustiveRuns.get();
+        ExhaustiveRun exhaustive = planned.get((int) (index * PRIME_STRIDE % planned.size()));
         return new PlannedRun(
                 PlannedRun.Origin.EXHAUSTIVE,
                 design,
@@ -268,12 +278,27 @@ public final class RunSchedule {
 
     /** The budget of a default {@code check}, in steps. */
     public long defaultSteps() {
-        return DefaultStepBudget.compute(design, exhaustiveRuns);
+        return defaultRandomSteps()
+                + exhaustiveRuns.get().stream()
+                        .mapToLong(ExhaustiveRun::expectedSteps)
+                        .sum();
+    }
+
+    /** The part of {@link #defaultSteps} that is not for the exhaustive runs, and so is known without planning them. */
+    public long defaultRandomSteps() {
+        return defaultRandomSteps.get();
     }
 
     /** Summarises what a search has tested once it has executed the first {@code runs} runs of this schedule. */
     public ScheduleProgress progressAfter(long runs) {
+        RunCounts counts = countKindsAmongFirst(runs);
+        boolean isBeforeExhaustive =
+                scope == Scope.FULL && counts.exhaustiveRuns() + counts.shortRuns() <= RUNS_BEFORE_EXHAUSTIVE;
         return new ScheduleProgress(
-                countKindsAmongFirst(runs), replayCount(), stressLaps, exhaustiveRuns, shortRunPlanner.sweepCount());
+                counts,
+                replayCount(),
+                stressLaps,
+                isBeforeExhaustive ? null : exhaustiveRuns.get(),
+                shortRunPlanner.sweepCount());
     }
 }

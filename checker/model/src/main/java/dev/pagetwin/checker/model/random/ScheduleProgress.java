@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.StressSize;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says in words how much of its {@link RunSchedule} a random search has executed, such as "100 of 240 seeded bugs
@@ -35,14 +36,17 @@ public final class ScheduleProgress {
     private final RunCounts executed;
     private final int plannedReplays;
     private final StressLaps stressLaps;
-    private final List<ExhaustiveRun> plannedExhaustiveRuns;
+
+    /** Null if the search has ended before they were planned. */
+    private final @Nullable List<ExhaustiveRun> plannedExhaustiveRuns;
+
     private final int plannedSweeps;
 
     ScheduleProgress(
             RunCounts executed,
             int plannedReplays,
             StressLaps stressLaps,
-            List<ExhaustiveRun> plannedExhaustiveRuns,
+            @Nullable List<ExhaustiveRun> plannedExhaustiveRuns,
             int plannedSweeps) {
         this.executed = executed;
         this.plannedReplays = plannedReplays;
@@ -78,7 +82,7 @@ public final class ScheduleProgress {
             return "only a part of the exhaustive runs, since the search was short";
         }
         List<String> parts = new ArrayList<>();
-        if (!plannedExhaustiveRuns.isEmpty()) {
+        if (plannedExhaustiveRuns != null && !plannedExhaustiveRuns.isEmpty()) {
             parts.add(ExhaustiveRun.describe(plannedExhaustiveRuns));
         }
         if (plannedSweeps > 0) {
@@ -113,6 +117,8 @@ public final class ScheduleProgress {
 
     private boolean hasFinishedExhaustiveRunsAndSweeps() {
         boolean areSweepsDone = executed.shortRuns() >= MAX_SHORT_RUNS_PER_SWEEP * plannedSweeps;
-        return executed.exhaustiveRuns() >= plannedExhaustiveRuns.size() && areSweepsDone;
+        return plannedExhaustiveRuns != null
+                && executed.exhaustiveRuns() >= plannedExhaustiveRuns.size()
+                && areSweepsDone;
     }
 }

@@ -18,11 +18,8 @@ final class StressLaps {
     /** The stress runs of the first lap are spread evenly among this many runs of the search. */
     private static final int SPAN_OF_FIRST_LAP = 700;
 
-    /**
-     * For a design that changes core mm code, the first lap begins after this many runs. The bugs of such a design are
-     * mostly races, which short runs find best. For a design that only has architecture hooks, the lap begins at once.
-     */
-    private static final int RUNS_BEFORE_FIRST_LAP_OF_CORE_MM = 3_000;
+    /** The bugs of a design that changes core mm are mostly races, which short runs find best. */
+    private static final int SPAN_OF_FIRST_LAP_OF_CORE_MM = 3_700;
 
     /** After the first lap, one in so many runs is a stress run. Each costs as much as dozens of short runs. */
     private static final int RUNS_PER_LATER_STRESS_RUN = 600;
@@ -52,12 +49,9 @@ final class StressLaps {
         if (runsPerLap == 0) {
             return 0;
         }
-        long firstLapStart = design.hasOnlyArchHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
-        long firstLapEnd = firstLapStart + SPAN_OF_FIRST_LAP;
+        long firstLapEnd = design.hasOnlyArchHooks() ? SPAN_OF_FIRST_LAP : SPAN_OF_FIRST_LAP_OF_CORE_MM;
         if (runs <= firstLapEnd) {
-            // For example, half of the lap's stress runs are done halfway through its span.
-            long runsIntoSpan = Math.max(0, runs - firstLapStart);
-            return runsIntoSpan * runsPerLap / SPAN_OF_FIRST_LAP;
+            return runs * runsPerLap / firstLapEnd;
         }
         return runsPerLap + (runs - firstLapEnd) / RUNS_PER_LATER_STRESS_RUN;
     }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.coverage.RaceCoverage;
 import dev.pagetwin.checker.model.design.Designs;
@@ -38,10 +39,13 @@ public final class CheckText {
         ReplaySummary replayed = report.replayed();
         // If the user has not chosen an implementation to test, the check also tests itself on planted bugs.
         if (!replayed.ranOnChosenDesign()) {
-            int bugs = replayed.caughtByBugId().size();
+            int bugs = SeededBugs.ALL.size();
             long caught = replayed.reproducedBugCount();
             String share = caught == bugs ? "all " : caught + " of ";
-            scope.add(Heading.SELF_TEST, "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug"));
+            String rest = replayed.caughtByBugId().size() < bugs ? "; the others did not run" : "";
+            scope.add(
+                    Heading.SELF_TEST,
+                    "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug") + rest);
         }
         scope.add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED);
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();

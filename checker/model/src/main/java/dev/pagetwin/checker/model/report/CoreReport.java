@@ -16,8 +16,7 @@ public record CoreReport(String summary, List<CoreSearch> searches) {
     public static final CoreReport NONE = new CoreReport("", List.of());
 
     /** The search that has not passed, or null. */
-    @Nullable
-    CoreSearch firstNotPassed() {
+    public @Nullable CoreSearch firstNotPassed() {
         return searches.stream()
                 .filter(search -> !search.exhausted())
                 .findFirst()

@@ -1,0 +1,197 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.report.CoreReport;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Gives each kind of test of a {@code check} its turns, up to the first new failure. Most mistakes show in the first
+ * few runs of some kind, so each gets a short turn before any gets a long one:
+ *
+ * <ol>
+ *   <li>The user's regression files.
+ *   <li>The random search, whose {@link RunSchedule} mixes its own kinds. In the full self-test it alternates with the
+ *       suite in rounds of doubling length, and the cores are searched half-way.
+ *   <li>In the self-test, the counterexamples of the seeded bugs, which test pagetwin rather than the user's edit.
+ * </ol>
+ *
+ * <p>A round ends at a run's number, so which failure comes first depends on neither threads nor load.
+ */
+final class CheckRounds {
+    /** The last round has the other half of the suite, and the rest of the budget. */
+    private static final int EARLY_ROUNDS = 7;
+
+    private static final int ROUND_BEFORE_CORES = 5;
+
+    // The shares of a full self-test's time, in percent, for the progress bar.
+    private static final int SEARCH = 50;
+    private static final int SUITE = 38;
+    private static final int CORES = 6;
+    private static final int SEEDED_BUGS = 6;
+
+    private final RunSchedule schedule;
+    private final @Nullable Design chosenDesign;
+    private final RandomCheck.Settings settings;
+    private final KnownFailureLog knownFailures;
+    private final int threads;
+    private final RunContext context;
+    private final boolean isFullSelfTest;
+    private final Bar bar;
+    private final RandomSearch search;
+    private final BudgetedSearch budgeted;
+    private final SuiteCheck suite;
+    private CoreReport cores = CoreReport.NONE;
+    private double shareOfSuiteDone;
+
+    /** Adds up the progress of kinds of test that take turns. */
+    private static final class Bar {
+        private static final int SCALE = 100;
+
+        private final Progress shown;
+        private double sum;
+
+        Bar(Progress shown) {
+            this.shown = shown;
+        }
+
+        /** The progress of work that takes this many percent of the time. */
+        Progress part(double percent) {
+            double[] reached = {0};
+            return (activity, steps, max) -> {
+                double now = Math.max(reached[0], max <= 0 ? 0 : percent * Math.min(1, (double) steps / max));
+                sum += now - reached[0];
+                reached[0] = now;
+                shown.at(activity, Math.min(SCALE, (long) sum), SCALE);
+            };
+        }
+    }
+
+    CheckRounds(
+            RunSchedule schedule,
+            @Nullable Design chosenDesign,
+            RandomCheck.Settings settings,
+            KnownFailureLog knownFailures,
+            BatchWorkers workers,
+            int threads,
+            RunContext context) {
+        this.schedule = schedule;
+        this.chosenDesign = chosenDesign;
+        this.settings = settings;
+        this.knownFailures = knownFailures;
+        this.threads = threads;
+        this.context = context;
+        isFullSelfTest = chosenDesign == null && settings.presets().isEmpty();
+        bar = new Bar(context.progress());
+        search = new RandomSearch(schedule, workers);
+        int percentOfSearch = chosenDesign == null ? 100 - SEEDED_BUGS : 100;
+        budgeted = new BudgetedSearch(
+                schedule,
+                search,
+                /* checksChosenDesign= */ chosenDesign != null,
+                knownFailures,
+                context.withProgress(bar.part(isFullSelfTest ? SEARCH : percentOfSearch)));
+        suite = new SuiteCheck(knownFailures, threads, context);
+    }
+
+    RandomCheckReporter.Findings run() {
+        List<Path> files = listFiles();
+        Set<Path> ofSeededBugs = settings.counterexamples() == null && chosenDesign == null
+                ? SeededBugs.ALL.stream().map(SeededBug::file).collect(Collectors.toSet())
+                : Set.of();
+        List<Path> seededFiles = files.stream().filter(ofSeededBugs::contains).toList();
+        List<Path> usersFiles =
+                files.stream().filter(file -> !ofSeededBugs.contains(file)).toList();
+
+        CexFileReplayer replayer = new CexFileReplayer(chosenDesign, schedule.compare(), context);
+        replayer.replay(usersFiles, /* isAlone= */ files.size() == 1, bar.part(0));
+        if (seededFiles.isEmpty()) {
+            replayer.reportUnrunFiles();
+        }
+
+        ShrunkFailure failure = isFullSelfTest ? runRounds() : shrink(budgeted.runToEnd());
+
+        if (!seededFiles.isEmpty()) {
+            boolean hasEndedEarly = failure != null || cores.firstNotPassed() != null;
+            double share = isFullSelfTest ? budgeted.shareOfDefaultBudget() : 1;
+            int count = hasEndedEarly ? 0 : (int) Math.ceil(share * seededFiles.size());
+            List<Path> ordered = count < seededFiles.size() ? SuiteCheck.spreadEvenly(seededFiles) : seededFiles;
+            replayer.replay(ordered.subList(0, count), /* isAlone= */ false, bar.part(SEEDED_BUGS));
+            replayer.leaveOut(ordered.subList(count, ordered.size()));
+            replayer.reportUnrunFiles();
+        }
+        return new RandomCheckReporter.Findings(
+                replayer, schedule, search, budgeted, knownFailures.signatures(), suite.summary(), cores, failure);
+    }
+
+    /** The files of the user's directory. Without one, the self-test has pagetwin's own. */
+    private List<Path> listFiles() {
+        Path directory = settings.counterexamples();
+        if (directory == null && chosenDesign == null) {
+            directory = Counterexamples.directory();
+        }
+        return directory == null ? List.of() : CexFiles.listTestsBelow(directory, CexFiles.REPLAYED);
+    }
+
+    private @Nullable ShrunkFailure runRounds() {
+        for (int round = 0; round < EARLY_ROUNDS && !budgeted.isSpent(); round++) {
+            ShrunkFailure failure = shrink(budgeted.runFirst((long) RunSchedule.FIRST_SHORT_RUNS << round));
+            if (failure == null && !budgeted.isSpent()) {
+                failure = runSuiteUpTo(Math.scalb(1.0, round - EARLY_ROUNDS), /* isLastTurn= */ false);
+            }
+            if (failure == null && round == ROUND_BEFORE_CORES && budgeted.hasDefaultStepsOrMore()) {
+                searchCores();
+            }
+            if (failure != null || cores.firstNotPassed() != null) {
+                return failure;
+            }
+        }
+        ShrunkFailure failure = shrink(budgeted.runToEnd());
+        if (failure == null) {
+            failure = runSuiteUpTo(budgeted.shareOfDefaultBudget(), /* isLastTurn= */ true);
+        }
+        if (failure == null && cores.searches().isEmpty()) {
+            if (budgeted.shareOfDefaultBudget() == 1) {
+                searchCores();
+            } else {
+                cores = new CoreReport("not searched, since the budget is below the default", List.of());
+            }
+        }
+        return failure;
+    }
+
+    private @Nullable ShrunkFailure runSuiteUpTo(double share, boolean isLastTurn) {
+        double shareOfTurn = Math.max(0, (isLastTurn ? 1 : share) - shareOfSuiteDone);
+        shareOfSuiteDone += shareOfTurn;
+        Progress progress = bar.part(SUITE * shareOfTurn);
+        SuiteCheck.Failure failure = suite.runUpTo(share, isLastTurn, progress);
+        if (failure != null) {
+            return ShrunkFailure.ofSuite(failure, schedule.compare(), context);
+        }
+        progress.at("testing the suite", 1, 1);
+        return null;
+    }
+
+    private void searchCores() {
+        if (!context.stop().shouldStop()) {
+            cores = CoreCheck.run(threads, context.withProgress(bar.part(CORES)));
+        }
+    }
+
+    private @Nullable ShrunkFailure shrink(@Nullable FailingRun found) {
+        return found == null ? null : ShrunkFailure.ofRandomSearch(schedule, found, knownFailures::isNew, context);
+    }
+}
