@@ -71,7 +71,9 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
 
     /** Chains in which the design's whole state must equal the specification's after each step. */
     private static LockstepChains equalToSpec(Design design) {
-        return refiningSpec(design).comparing(Compare.STATE);
+        LockstepChains chains = refiningSpec(design).comparing(Compare.STATE);
+        chains.usesOpenings = true;
+        return chains;
     }
 
     /**

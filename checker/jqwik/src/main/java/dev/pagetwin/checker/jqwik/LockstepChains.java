@@ -118,6 +118,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     boolean isBuiltIn;
 
+    /** Whether some chains begin with an {@code Opening}. */
+    boolean usesOpenings;
+
     private LockstepChains(Design design, List<Preset> requestedPresets) {
         this.compare = Designs.defaultComparison(design);
         this.design = design;
@@ -327,6 +330,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         copy.leavesCoverageToSearch = leavesCoverageToSearch;
         copy.isRestricted = isRestricted;
         copy.isBuiltIn = isBuiltIn;
+        copy.usesOpenings = usesOpenings;
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;

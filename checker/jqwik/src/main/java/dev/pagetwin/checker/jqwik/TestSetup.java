@@ -6,9 +6,14 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.random.generate.Opening;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -44,6 +49,11 @@ record TestSetup(LockstepChains settings) {
      * A wide machine is enlarged, to have room for calls on whole ranges of pages.
      */
     private static final int PERCENT_WIDE = 40;
+
+    private static final int PERCENT_OPENINGS = 15;
+
+    /** To list every step on a large machine takes too long, so single steps after an opening keep to so many pages. */
+    private static final int VAS_OF_STEPS_AFTER_OPENING = 4;
 
     // The weights of the optional actions, relative to the weights in MmActions.chains.
     private static final int SNAPSHOT_WEIGHT = 4;
@@ -165,6 +175,14 @@ record TestSetup(LockstepChains settings) {
 
         @Override
         public Shrinkable<ActionChain<Twin>> next(Random random) {
+            if (settings.usesOpenings && random.nextInt(100) < PERCENT_OPENINGS) {
+                RandomNumbers numbers = RandomNumbers.of(random.nextLong());
+                Opening opening = numbers.nextBoolean() ? Opening.movedFolio(numbers) : Opening.scatteredPages(numbers);
+                if (settings.design.skipReason(opening.preset().bounds()) == null) {
+                    return new RerunnableChain(
+                            chainsAfter(opening).generator(genSize).next(random));
+                }
+            }
             Preset preset = presets.next(random).value();
             boolean isWide =
                     allowsCallsOnRanges() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
@@ -172,8 +190,17 @@ record TestSetup(LockstepChains settings) {
                     ? MachineArbitraries.wideVariants(preset, settings.design)
                     : MachineArbitraries.variants(preset, settings.design);
             Preset variant = variants.generator(genSize).next(random).value();
-            Arbitrary<LockstepChain> chains = chainsOn(variant, isWide, actionsFor(preset, variant));
+            Arbitrary<LockstepChain> chains =
+                    chainsOn(variant, isWide, actionsFor(preset, variant), /* opening= */ List.of());
             return new RerunnableChain(chains.generator(genSize).next(random));
+        }
+
+        private Arbitrary<LockstepChain> chainsAfter(Opening opening) {
+            Preset variant = DesignPresets.withProfileOfDesign(opening.preset(), settings.design);
+            Bounds bounds = variant.bounds();
+            Preset small =
+                    variant.withBounds(bounds.withSizes(bounds.mms(), VAS_OF_STEPS_AFTER_OPENING, bounds.slots()));
+            return chainsOn(variant, /* isWide= */ true, actionsFor(small, variant), opening.ops());
         }
 
         /** The actions for the preset's operations, on a machine of the variant's size. */
@@ -184,9 +211,13 @@ record TestSetup(LockstepChains settings) {
         }
 
         /** Chains of the standard actions, the optional actions that apply, and the user's actions. */
-        private Arbitrary<LockstepChain> chainsOn(Preset variant, boolean isWide, MmActions actions) {
+        private Arbitrary<LockstepChain> chainsOn(Preset variant, boolean isWide, MmActions actions, List<Op> opening) {
             RunsOfChain runs = new RunsOfChain(variant, statistics);
-            ActionChainArbitrary<Twin> chains = actions.chains(runs::start);
+            ActionChainArbitrary<Twin> chains = actions.chains(() -> {
+                Twin twin = runs.start();
+                opening.forEach(new LiveRun(twin)::take);
+                return twin;
+            });
             if (isWide) {
                 chains = actions.withCallsOnRanges(chains);
             }

@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
-public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves {
-    /** The runs for a design. There are none if it needs contpte. */
+public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, MovedFolios {
+    /** The runs for a design. One that needs contpte gets only those that move folios. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
         runs.addAll(new InterruptedRunSelector(design).select());
+        runs.addAll(MovedFolios.all(design));
         return runs;
     }
 
@@ -20,9 +21,18 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves {
         long calls = runs.stream().filter(InterruptedRun.class::isInstance).count();
         boolean inPairs =
                 runs.stream().anyMatch(run -> run instanceof InterruptedRun races && races.hasDoubleInterruptions());
-        return "each failing allocation of a save; every interruption of " + calls
-                + " calls, between any two steps, by one other call"
-                + (inPairs ? " (by two, for a plain private page)" : "");
+        List<String> parts = new ArrayList<>();
+        if (runs.stream().anyMatch(FailingSaves.class::isInstance)) {
+            parts.add("each failing allocation of a save");
+        }
+        if (calls > 0) {
+            parts.add("every interruption of " + calls + " calls, between any two steps, by one other call"
+                    + (inPairs ? " (by two, for a plain private page)" : ""));
+        }
+        if (runs.stream().anyMatch(MovedFolios.class::isInstance)) {
+            parts.add("moves of a folio by each power of two within a contpte block");
+        }
+        return String.join("; ", parts);
     }
 
     Preset preset();

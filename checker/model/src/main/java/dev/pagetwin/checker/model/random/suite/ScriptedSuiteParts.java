@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -45,6 +46,14 @@ final class ScriptedSuiteParts {
         for (Design store : RandomSuiteParts.STORES) {
             runs.addScriptedRuns("bulk-edges", store, /* count= */ 30, BulkEdges::machine, BulkEdges::run);
             addRunsThatGrowTheSlab(runs, store);
+        }
+        for (Design store : List.of(Reference.MTE, StoreDesign.SLAB)) {
+            runs.addScriptedRuns(
+                    "scattered-pages",
+                    store,
+                    /* count= */ 50,
+                    _ -> Opening.SCATTERED,
+                    (run, random) -> Opening.scatteredPages(random).ops().forEach(run::take));
         }
     }
 
