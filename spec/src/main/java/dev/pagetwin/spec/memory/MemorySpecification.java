@@ -138,7 +138,8 @@ public final class MemorySpecification implements Memory {
     public void store(int pid, long pointer, byte value) {
         Page old = accessible(pid, pointer, Prot.RW);
         checkTag(old, pointer);
-        replace(pid, pointer, new Page(old.prot, old.tagged, with(old.bytes, offset(pointer), value), old.tags));
+        Map<Integer, Byte> bytes = with(old.bytes, offset(pointer), value);
+        replace(pid, pointer, new Page(old.prot, old.tagged, bytes, old.tags));
     }
 
     @Override
