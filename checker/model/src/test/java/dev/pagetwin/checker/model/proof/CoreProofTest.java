@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.proof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.model.explore.core.CoreRecords;
 import dev.pagetwin.checker.model.explore.core.CoreSizes;
 import dev.pagetwin.checker.model.explore.core.CoreStep;
@@ -19,16 +20,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each core keeps its invariants for any number of pages, processes, slots and blocks. */
-@Needs("z3")
+@EnabledIf("hasZ3")
 class CoreProofTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
 
     /** Each step can happen within this many states of the start. */
     private static final int NEAREST_STATES = 1000;
+
+    /** {@link Needs} would keep the proof out of a plain build. */
+    static boolean hasZ3() {
+        boolean isInstalled = Subprocess.findOnPath("z3") != null;
+        if (!isInstalled) {
+            Needs.Condition.warnLeftOut("the proof of the cores", "needs z3");
+        }
+        return isInstalled;
+    }
 
     static List<String> cores() {
         return CoreSizes.all().stream().map(SizedCore::core).distinct().toList();
