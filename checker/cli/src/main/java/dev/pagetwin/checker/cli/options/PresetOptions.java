@@ -3,10 +3,15 @@ package dev.pagetwin.checker.cli.options;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Option;
 
 /** The models that a design is tested in. */
 public final class PresetOptions {
+    /** A generated preset has a folio of one contpte block. With two, it would be too large to exhaust. */
+    private static final Map<String, List<String>> COMPANIONS =
+            Map.of("contpte+mremap", List.of("tiny-contpte-blocks"));
+
     @Option(
             names = "--features",
             paramLabel = "A,B",
@@ -27,7 +32,9 @@ public final class PresetOptions {
     public List<String> names() {
         List<String> names = new ArrayList<>();
         for (String features : combinations) {
-            names.add(PresetSelection.ofFeatures("--features", features).name());
+            String name = PresetSelection.ofFeatures("--features", features).name();
+            names.add(name);
+            names.addAll(COMPANIONS.getOrDefault(name, List.of()));
         }
         names.addAll(presets);
         return names;

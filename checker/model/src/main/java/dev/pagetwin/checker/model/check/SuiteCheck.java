@@ -126,7 +126,7 @@ final class SuiteCheck {
         return new Outcome(/* hasRun= */ true, failure, failure != null && knownFailures.isNew(failure));
     }
 
-    /** Such as "snapshots (3 of 12 runs), large machines (12 runs)". Null if no part has had a turn. */
+    /** What has run, such as "snapshots (3 of 12 runs)". Null if no part has had a turn. */
     @Nullable
     String summary() {
         if (plans.isEmpty()) {

@@ -27,7 +27,7 @@ final class DefaultStepBudget {
         if (design.stepCost() > 1) {
             return 400;
         }
-        return design.hasOnlyArchHooks() ? 1_400 : 6_000;
+        return design.hasOnlyArchHooks() ? 1_000 : 6_000;
     }
 
     /** The budget without the exhaustive runs. */
