@@ -49,6 +49,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RunScheduleTest {
     private static final int TRIES = 1000;
 
+    // The exhaustive runs are spread further: over those of searchAgrees, and for core mm over those of a check.
+    private static final int RUNS_OF_CONTRACT = 2_000;
+    private static final int RUNS_FOR_CORE_MM = 7_000;
+
     private static Design design(String name) throws Exception {
         return UserDesign.of(Class.forName("outside.SizeDesigns$" + name));
     }
@@ -204,7 +208,7 @@ class RunScheduleTest {
     void theExhaustiveRunsFindANarrowRaceWithoutASeed(String id) {
         SeededBug bug = SeededBugs.named(id);
         RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), List.of());
-        assertThat(IntStream.range(0, TRIES).mapToObj(number -> schedule.planRun(number, 0)))
+        assertThat(IntStream.range(0, RUNS_FOR_CORE_MM).mapToObj(number -> schedule.planRun(number, 0)))
                 .filteredOn(planned -> planned.origin() == PlannedRun.Origin.EXHAUSTIVE)
                 .anyMatch(planned -> planned.execute() != null);
     }
@@ -239,7 +243,8 @@ class RunScheduleTest {
     void aPassSaysWhetherTheExhaustiveRunsWereCompleted() throws Exception {
         RunSchedule schedule = new RunSchedule(
                 design("Frugal"), Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
-        assertThat(schedule.progressAfter(TRIES).describeExhaustiveRuns()).startsWith("each failing allocation");
+        assertThat(schedule.progressAfter(RUNS_OF_CONTRACT).describeExhaustiveRuns())
+                .startsWith("each failing allocation");
         assertThat(schedule.progressAfter(TRIES / 2).describeExhaustiveRuns()).startsWith("only ");
     }
 
