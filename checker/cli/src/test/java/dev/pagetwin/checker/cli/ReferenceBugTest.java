@@ -129,11 +129,11 @@ class ReferenceBugTest {
 
     @Test
     @Tag("slow")
-    void seededBugsThatFailForTheSameCauseAreOnlyCounted() throws Exception {
+    void aFailureEndsTheCheckBeforeTheSeededBugs() throws Exception {
         breakPath("shared", "Release", "[\\w.]+\\.swapInvalidatePage\\(.*", "");
         assertThat(withBrokenReference("check", "--out=" + temp).words())
-                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce .*; fix the failure first$")
-                .doesNotContain("the file says");
+                .containsPattern("FAIL: mte in \\S+ breaks NoLeakedTagStorage in ")
+                .doesNotContain("the file says", "counterexamples/mte");
     }
 
     /** The progress check restores a snapshot after each step. */
