@@ -163,6 +163,10 @@
                       </fileset>
                       <regexpmapper from="src/main/java/(.*)" to="\1" handledirsep="true"/>
                     </copy>
+                    <!-- The property's methods name types that are not supported, and so are not copied. -->
+                    <replaceregexp file="${project.build.directory}/supported/dev/pagetwin/checker/jqwik/memory/MemoryContract.java"
+                                   match="import \S+OwnChains;|/\*\*[^\n]*\n +@API\(status = API.Status.INTERNAL.*?\n    }"
+                                   replace="" flags="gs"/>
                   </target>
                 </configuration>
               </execution>
