@@ -2,10 +2,10 @@ package dev.pagetwin.checker.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
