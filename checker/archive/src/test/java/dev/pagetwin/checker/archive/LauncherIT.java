@@ -221,9 +221,14 @@ class LauncherIT {
         String search = flagsOf("check");
         assertThat(quick).contains("TieredStopAtLevel=1");
         assertThat(search).contains("-Xmn").doesNotContain("TieredStopAtLevel", "-Xmx");
-        assertThat(List.of(flagsOf("explore --features swapoff,mremap"), flagsOf("check --steps 1 --design mte-slab")))
+        assertThat(List.of(
+                        flagsOf("explore --features swapoff,mremap"),
+                        flagsOf("check --steps 100000 --design mte-slab"),
+                        flagsOf("shrink --exhaustive a.cex")))
                 .containsOnly(search);
         assertThat(List.of(
+                        flagsOf("check --steps=99999"),
+                        flagsOf("shrink a.cex"),
                         flagsOf("linux check"),
                         flagsOf("linux explore --kernel 6.12"),
                         flagsOf("linux run --source a.c"),
