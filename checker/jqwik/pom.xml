@@ -46,10 +46,15 @@
       <scope>compile</scope>
     </dependency>
     <dependency>
-      <!-- Tests run failing properties as a user's build would. -->
+      <!-- The build tool's own launcher loads ContractOrder. -->
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-engine</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 
