@@ -156,6 +156,13 @@ class ExploreCommandTest {
     }
 
     @Test
+    void contpteWithMremapAlsoMovesAFolioOfTwoBlocks() {
+        assertThat(CliRun.of("explore", "--features=mremap,contpte", "--max-states=50")
+                        .out())
+                .contains("contpte+mremap", "tiny-contpte-blocks");
+    }
+
+    @Test
     void aStateLimitGivesTheSameDepthOnAnyNumberOfThreads() throws IOException {
         List<List<String>> tables = new ArrayList<>();
         for (int threads : new int[] {1, 3}) {

@@ -134,6 +134,10 @@ class ReferenceBugTest {
         assertThat(withBrokenReference("check", "--out=" + temp).words())
                 .containsPattern("FAIL: mte in \\S+ breaks NoLeakedTagStorage in ")
                 .doesNotContain("the file says", "counterexamples/mte");
+        // Named files run first. Those that fail for the same cause are only counted.
+        String named = "--counterexamples=" + ROOT.resolve("counterexamples/mte/swap");
+        assertThat(withBrokenReference("check", named, "--out=" + temp).words())
+                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce .*; fix the failure first$");
     }
 
     /** The progress check restores a snapshot after each step. */
