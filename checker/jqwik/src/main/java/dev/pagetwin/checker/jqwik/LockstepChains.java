@@ -118,7 +118,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     boolean isBuiltIn;
 
-    /** Whether some chains begin with an {@code Opening}. */
+    /** Whether some chains begin with an {@code Opening}, and try each rejected step. */
     boolean usesOpenings;
 
     private LockstepChains(Design design, List<Preset> requestedPresets) {

@@ -6,6 +6,7 @@ import static dev.pagetwin.checker.jqwik.GoalTransformers.hasNextStep;
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.random.generate.RejectionRanks;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
@@ -17,6 +18,7 @@ import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
@@ -176,6 +178,17 @@ final class MmActions {
     /** The implementation saves its state and restores it, as it does in an exhaustive search. */
     Action<Twin> snapshot() {
         return Action.just(transformers.following("save and restore the state", () -> justStep(new Bulk.Snapshot())));
+    }
+
+    /** Tries each operation once for each reason that forbids it now. Single tries seldom meet a guard's last tests. */
+    Action.Dependent<Twin> eachRejection() {
+        return twin -> drawOrSkip(
+                Optional.of(arbitraries.oneOpPerRejection(twin.machine())),
+                ops -> Transformer.mutate("try each rejected step", now -> {
+                    // Shrinking may have removed what forbade a step.
+                    LiveRun run = transformers.resume(now);
+                    ops.stream().filter(op -> op.guard(now.machine()) != null).forEach(run::take);
+                }));
     }
 
     // ---- Transformers. transformers.following(text, goal) takes the goal's steps, and shows as "text" in reports.

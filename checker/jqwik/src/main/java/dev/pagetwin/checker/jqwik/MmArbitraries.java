@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.random.generate.Weights;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Load;
 import dev.pagetwin.spec.op.access.Stg;
@@ -21,6 +22,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -205,6 +207,24 @@ final class MmArbitraries {
 
     private static boolean isPresent(Machine m, Address at) {
         return m.mm(at.mm()).present(at.va()) != null;
+    }
+
+    /** For each kind of operation and each reason but a missing object, one step that is rejected for it. */
+    Arbitrary<List<Op>> oneOpPerRejection(Machine m) {
+        return uniformBetween(0, Integer.MAX_VALUE).map(index -> {
+            List<Op> chosen = new ArrayList<>();
+            for (Tuple2<Integer, List<Op>> group : operations.weightedGroups) {
+                Map<Rejection, List<Op>> byReason = new EnumMap<>(Rejection.class);
+                for (Op op : group.get2()) {
+                    Rejection reason = op.guard(m);
+                    if (reason != null && RejectionRanks.rank(reason) >= RejectionRanks.FORBIDDEN) {
+                        byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(op);
+                    }
+                }
+                byReason.values().forEach(ops -> chosen.add(ops.get(index % ops.size())));
+            }
+            return chosen;
+        });
     }
 
     /**

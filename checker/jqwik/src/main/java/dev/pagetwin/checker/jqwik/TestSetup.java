@@ -8,8 +8,10 @@ import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.random.suite.SizeThresholdScripts;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
@@ -18,6 +20,7 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,6 +54,10 @@ record TestSetup(LockstepChains settings) {
     private static final int PERCENT_WIDE = 40;
 
     private static final int PERCENT_OPENINGS = 15;
+    private static final int OPENINGS_PER_LARGE_MACHINE = 10;
+
+    /** On a large machine, each step compares much state. */
+    private static final int MAX_ACTIONS_ON_LARGE_MACHINE = 25;
 
     /** To list every step on a large machine takes too long, so single steps after an opening keep to so many pages. */
     private static final int VAS_OF_STEPS_AFTER_OPENING = 4;
@@ -58,6 +65,7 @@ record TestSetup(LockstepChains settings) {
     // The weights of the optional actions, relative to the weights in MmActions.chains.
     private static final int SNAPSHOT_WEIGHT = 4;
     private static final int BUSY_LOCK_WEIGHT = 16;
+    private static final int EACH_REJECTION_WEIGHT = 4;
 
     /**
      * Returns a generator of chains.
@@ -176,8 +184,7 @@ record TestSetup(LockstepChains settings) {
         @Override
         public Shrinkable<ActionChain<Twin>> next(Random random) {
             if (settings.usesOpenings && random.nextInt(100) < PERCENT_OPENINGS) {
-                RandomNumbers numbers = RandomNumbers.of(random.nextLong());
-                Opening opening = numbers.nextBoolean() ? Opening.movedFolio(numbers) : Opening.scatteredPages(numbers);
+                Opening opening = anyOpening(RandomNumbers.of(random.nextLong()));
                 if (settings.design.skipReason(opening.preset().bounds()) == null) {
                     return new RerunnableChain(
                             chainsAfter(opening).generator(genSize).next(random));
@@ -195,12 +202,22 @@ record TestSetup(LockstepChains settings) {
             return new RerunnableChain(chains.generator(genSize).next(random));
         }
 
+        private static Opening anyOpening(RandomNumbers random) {
+            if (random.oneIn(OPENINGS_PER_LARGE_MACHINE)) {
+                return SizeThresholdScripts.anyOpening(random);
+            }
+            return random.nextBoolean() ? Opening.movedFolio(random) : Opening.scatteredPages(random);
+        }
+
         private Arbitrary<LockstepChain> chainsAfter(Opening opening) {
             Preset variant = DesignPresets.withProfileOfDesign(opening.preset(), settings.design);
             Bounds bounds = variant.bounds();
-            Preset small =
-                    variant.withBounds(bounds.withSizes(bounds.mms(), VAS_OF_STEPS_AFTER_OPENING, bounds.slots()));
-            return chainsOn(variant, /* isWide= */ true, actionsFor(small, variant), opening.ops());
+            Bounds ofSteps = ModelSize.isLarge(bounds)
+                    ? Opening.SCATTERED.withPages(/* pages= */ 2).withSizes(/* mms= */ 2, /* vas= */ 2, /* slots= */ 1)
+                    : bounds.withSizes(bounds.mms(), VAS_OF_STEPS_AFTER_OPENING, bounds.slots());
+            // To draw a range, RangeActions looks at every address.
+            boolean isWide = bounds.vas() < Va.MAX;
+            return chainsOn(variant, isWide, actionsFor(variant.withBounds(ofSteps), variant), opening.ops());
         }
 
         /** The actions for the preset's operations, on a machine of the variant's size. */
@@ -223,6 +240,12 @@ record TestSetup(LockstepChains settings) {
             }
             if (allowsCallsOnRanges()) {
                 chains = chains.withAction(SNAPSHOT_WEIGHT, actions.snapshot());
+            }
+            if (settings.usesOpenings) {
+                chains = chains.withAction(EACH_REJECTION_WEIGHT, actions.eachRejection());
+            }
+            if (!opening.isEmpty() && ModelSize.isLarge(variant.bounds())) {
+                chains = chains.withMaxTransformations(MAX_ACTIONS_ON_LARGE_MACHINE);
             }
             if (settings.design.triesLocks()) {
                 chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());

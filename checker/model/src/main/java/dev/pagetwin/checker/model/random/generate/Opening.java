@@ -35,8 +35,10 @@ public record Opening(Preset preset, List<Op> ops) {
                 /* mms= */ 2, vas, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT);
     }
 
-    private static Preset preset(String name, Bounds bounds) {
-        return new Preset(name, "a relation of sizes or numbers", bounds, Preset.OPTIONAL_PATHS, Set.of());
+    /** An opening after which every operation is enabled. */
+    public static Opening on(String name, Bounds bounds, List<Op> ops) {
+        return new Opening(
+                new Preset(name, "a relation of sizes or numbers", bounds, Preset.OPTIONAL_PATHS, Set.of()), ops);
     }
 
     /** One machine each for a folio that is smaller than a contpte block, as large, and larger. */
@@ -62,7 +64,7 @@ public record Opening(Preset preset, List<Op> ops) {
                 ops.add(new Large.Fault(MM, START, bounds.order(), Pfn.of(0)));
                 ops.add(new Mremap(MM, START, pages, pages, Va.of(2 * pages + offset)));
                 ops.addAll(moves);
-                openings.add(new Opening(preset("moved-folio", bounds), ops));
+                openings.add(on("moved-folio", bounds, ops));
             }
         }
         return openings;
@@ -100,7 +102,7 @@ public record Opening(Preset preset, List<Op> ops) {
         // Without access no PTE exposes tags, so even a tagged VMA takes the fast loops.
         ops.add(new Bulk.Mprotect(MM, START, pages, random.pick(List.of(Prot.NONE, Prot.RW)), /* mte= */ true));
         ops.add(random.nextBoolean() ? new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)) : otherCall(pages, random));
-        return new Opening(preset("scattered-pages", SCATTERED), ops);
+        return on("scattered-pages", SCATTERED, ops);
     }
 
     private static Op otherCall(int pages, RandomNumbers random) {

@@ -95,13 +95,16 @@ final class ScriptedSuiteParts {
                 Reference.MTE,
                 /* count= */ 1,
                 SizeThresholdScripts::machineWithManyPtes,
-                SizeThresholdScripts::shareAndPin);
+                (run, random) -> SizeThresholdScripts.sharingAndPinning(
+                                run.machine().bounds(), random)
+                        .forEach(run::take));
         runs.addScriptedRuns(
                 "wide-counts",
                 Reference.MTE,
                 /* count= */ 1,
                 SizeThresholdScripts::machineWithLargeFolios,
-                SizeThresholdScripts::shareLargeFolio);
+                (run, random) ->
+                        SizeThresholdScripts.sharingOfLargeFolio(random).forEach(run::take));
     }
 
     /**

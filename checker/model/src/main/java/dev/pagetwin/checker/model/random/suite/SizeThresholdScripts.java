@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.suite;
 
+import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.impl.SparseIntArray;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.page.TagMemory;
@@ -25,12 +25,14 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Machines and test scripts for data structures that change their representation above a certain size. Nearly all other
  * test machines lie below these sizes, and those here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs
- * them. There are three cases:
+ * them, and some of jqwik's chains begin with one. There are three cases:
  *
  * <ul>
  *   <li>With many frames, their tags move from a flat array to a slab.
@@ -38,7 +40,7 @@ import java.util.List;
  *   <li>With a large folio, a reference count no longer fits in a byte.
  * </ul>
  */
-final class SizeThresholdScripts {
+public final class SizeThresholdScripts {
     /** The number of granules in a 64K page. A granule is the 16 bytes that share one tag. */
     static final int GRANULES_64K = 4096;
 
@@ -58,12 +60,28 @@ final class SizeThresholdScripts {
 
     private SizeThresholdScripts() {}
 
+    /** One of the three cases. The slab has the most code, and many PTEs cost the most time. */
+    public static Opening anyOpening(RandomNumbers random) {
+        return switch (random.nextInt(8)) {
+            case 0 -> {
+                Bounds bounds = machineWithManyPtes(random);
+                yield Opening.on("many-ptes", bounds, sharingAndPinning(bounds, random));
+            }
+            case 1, 2 -> Opening.on("wide-counts", machineWithLargeFolios(random), sharingOfLargeFolio(random));
+            default ->
+                Opening.on(
+                        "slab-of-tags",
+                        Opening.SCATTERED.withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB),
+                        Opening.scatteredPages(random).ops());
+        };
+    }
+
     /** The usual machine of the script {@link BulkMix}, with enough 64K pages that their tags are kept in a slab. */
     static Bounds machineWithTagsInSlab(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
     }
 
-    /** The machine for {@link #shareAndPin}. Its PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
+    /** The machine for {@link #sharingAndPinning}. Its PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
     static Bounds machineWithManyPtes(RandomNumbers random) {
         int ptesPerProcess = Va.MAX;
         return new Bounds(
@@ -83,8 +101,8 @@ final class SizeThresholdScripts {
      * process, which has the highest PTEs of the machine. Each {@code Snapshot} step saves and restores the
      * implementation's state.
      */
-    static void shareAndPin(LiveRun run, RandomNumbers random) {
-        Bounds bounds = run.machine().bounds();
+    static List<Op> sharingAndPinning(Bounds bounds, RandomNumbers random) {
+        List<Op> ops = new ArrayList<>();
         // Any process but the first and the last.
         MmId parent = MmId.of(1 + random.nextInt(bounds.mms() - 2));
         MmId child = MmId.of(parent.index() - 1);
@@ -95,34 +113,35 @@ final class SizeThresholdScripts {
         Va lastAddress = Va.of(bounds.vas() - 1);
 
         // Replace the initial process by the parent.
-        run.take(new Bulk.Snapshot());
-        run.take(new Fork(MmId.of(0), parent));
-        run.take(new Exit(MmId.of(0)));
+        ops.add(new Bulk.Snapshot());
+        ops.add(new Fork(MmId.of(0), parent));
+        ops.add(new Exit(MmId.of(0)));
 
         // Map shmem at the parent's first and last PTEs, which lie next to the PTEs of other processes.
-        run.take(new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true));
-        run.take(new Shmem.Mmap(parent, lastAddress, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false));
+        ops.add(new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true));
+        ops.add(new Shmem.Mmap(parent, lastAddress, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false));
 
         // Fill three private pages, and swap out the first two.
-        run.take(new Mmap(parent, privateStart, /* len= */ 3, Prot.RW, /* mte= */ true));
-        run.take(new Bulk.Populate(parent, privateStart, /* len= */ 3, Pfn.of(0), /* data= */ 1));
-        run.take(new Bulk.SwapOut(parent, privateStart, /* len= */ 2, SlotId.of(0)));
+        ops.add(new Mmap(parent, privateStart, /* len= */ 3, Prot.RW, /* mte= */ true));
+        ops.add(new Bulk.Populate(parent, privateStart, /* len= */ 3, Pfn.of(0), /* data= */ 1));
+        ops.add(new Bulk.SwapOut(parent, privateStart, /* len= */ 2, SlotId.of(0)));
 
         // Copy the mappings down to lower PTEs, and then up to the highest. Leave only the grandchild alive.
-        run.take(new Bulk.Fork(parent, child));
-        run.take(new Bulk.Fork(child, grandchild));
-        run.take(new Bulk.Exit(child));
-        run.take(new Bulk.Snapshot());
-        run.take(new Bulk.Exit(parent));
+        ops.add(new Bulk.Fork(parent, child));
+        ops.add(new Bulk.Fork(child, grandchild));
+        ops.add(new Bulk.Exit(child));
+        ops.add(new Bulk.Snapshot());
+        ops.add(new Bulk.Exit(parent));
 
         // The forks have write-protected the resident page. A write fault reuses it, so it can be pinned for writing.
-        run.take(new Cow.Reuse(grandchild, residentPage));
-        run.take(new Pin(grandchild, residentPage, /* write= */ true));
-        run.take(new Bulk.Snapshot());
-        run.take(new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)));
+        ops.add(new Cow.Reuse(grandchild, residentPage));
+        ops.add(new Pin(grandchild, residentPage, /* write= */ true));
+        ops.add(new Bulk.Snapshot());
+        ops.add(new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)));
+        return ops;
     }
 
-    /** The machine for {@link #shareLargeFolio}, with room for two folios of 128 pages. */
+    /** The machine for {@link #sharingOfLargeFolio}, with room for two folios of 128 pages. */
     static Bounds machineWithLargeFolios(RandomNumbers random) {
         return new Bounds(
                         /* mms= */ 3,
@@ -140,7 +159,7 @@ final class SizeThresholdScripts {
      * Shares a folio of 128 pages by fork, so that its reference count reaches 256 and outgrows a byte. Then unmaps
      * parts of the folio. After each call, the implementation's state is saved and restored.
      */
-    static void shareLargeFolio(LiveRun run, RandomNumbers random) {
+    static List<Op> sharingOfLargeFolio(RandomNumbers random) {
         MmId mm = MmId.of(0);
         int pages = FOLIO_PAGES;
         Va va = Va.of(pages);
@@ -154,9 +173,8 @@ final class SizeThresholdScripts {
                 new Zap(mm),
                 new Bulk.Fork(mm, MmId.of(2)),
                 new Bulk.Exit(MmId.of(random.nextInt(3))));
-        for (Op call : calls) {
-            run.take(call);
-            run.take(new Bulk.Snapshot());
-        }
+        return calls.stream()
+                .flatMap(call -> Stream.of(call, new Bulk.Snapshot()))
+                .toList();
     }
 }
