@@ -116,6 +116,17 @@ class CommandsTest {
     }
 
     @Test
+    void aFailingRegressionFileEndsTheCheck() throws IOException {
+        Path files = Files.createDirectory(temp.resolve("files"));
+        Files.writeString(files.resolve("a.steps"), "mmap mte=yes\nfault\nstg tag=7\nldg = 3\n");
+        CliRun result = CliRun.of("check", "--counterexamples", files, "--out", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
+                .contains("1 file, and no search, since a file has failed", "FAIL: 1 replayed file fails")
+                .doesNotContain("seeded", "INCONCLUSIVE");
+    }
+
+    @Test
     void checkFailsIfACounterexampleDoesNotReproduce() throws IOException {
         String text = Files.readString(smallCorpus.resolve("free-keeps-flag.cex"));
         Path file = Files.writeString(
@@ -123,7 +134,7 @@ class CommandsTest {
                 text.replace("bug      free-keeps-flag", "bug      zero-page-keeps-old-tags"));
         CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", temp, "--quiet");
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words()).startsWith("FAIL: 1 counterexample does not reproduce (" + file + ");");
+        assertThat(result.words()).startsWith("FAIL: 1 replayed file fails (" + file + ");");
         assertThat(CliRun.of("replay", temp).words())
                 .startsWith(file + ": FAIL: on mte, all steps agree; the file says: diverges");
     }

@@ -137,7 +137,7 @@ class ReferenceBugTest {
         // Named files run first. Those that fail for the same cause are only counted.
         String named = "--counterexamples=" + ROOT.resolve("counterexamples/mte/swap");
         assertThat(withBrokenReference("check", named, "--out=" + temp).words())
-                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce .*; fix the failure first$");
+                .containsPattern("FAIL: mte in .* \\d+ replayed files fail .*; fix the failure first$");
     }
 
     /** The progress check restores a snapshot after each step. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -122,12 +123,15 @@ final class CheckRounds {
             replayer.reportUnrunFiles();
         }
 
-        ShrunkFailure failure = isFullSelfTest ? runRounds() : shrink(budgeted.runToEnd());
+        boolean hasFailedFile = replayer.tests().stream().anyMatch(test -> isRegression(test, replayer));
+        ShrunkFailure failure = null;
+        if (!hasFailedFile) {
+            failure = isFullSelfTest ? runRounds() : shrink(budgeted.runToEnd());
+        }
 
         if (!seededFiles.isEmpty()) {
-            boolean hasEndedEarly = failure != null || cores.firstNotPassed() != null;
-            double share = isFullSelfTest ? budgeted.shareOfDefaultBudget() : 1;
-            int count = hasEndedEarly ? 0 : (int) Math.ceil(share * seededFiles.size());
+            boolean hasEndedEarly = hasFailedFile || failure != null || cores.firstNotPassed() != null;
+            int count = hasEndedEarly ? 0 : (int) Math.ceil(budgeted.shareOfDefaultBudget() * seededFiles.size());
             List<Path> ordered = count < seededFiles.size() ? SuiteCheck.spreadEvenly(seededFiles) : seededFiles;
             replayer.replay(ordered.subList(0, count), /* isAlone= */ false, bar.part(SEEDED_BUGS));
             replayer.leaveOut(ordered.subList(count, ordered.size()));
@@ -135,6 +139,13 @@ final class CheckRounds {
         }
         return new RandomCheckReporter.Findings(
                 replayer, schedule, search, budgeted, knownFailures.signatures(), suite.summary(), cores, failure);
+    }
+
+    /** A seeded bug that no longer shows does not count: the search may find the cause. */
+    private boolean isRegression(TestResult test, CexFileReplayer replayer) {
+        return test.isNewFailure()
+                && !context.baseline().accepts(test.signature())
+                && !replayer.notReproduced().contains(test);
     }
 
     /** The files of the user's directory. Without one, the self-test has pagetwin's own. */

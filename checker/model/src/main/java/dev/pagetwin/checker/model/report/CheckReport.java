@@ -112,6 +112,11 @@ public record CheckReport(
         return !replayed.unexpectedResults().isEmpty();
     }
 
+    /** Whether a file has failed, and so no search has run. */
+    public boolean hasEndedAtAFile() {
+        return hasUnexpectedReplays() && coverage.steps() == 0;
+    }
+
     /** Whether the check tests a design that the user has chosen, and not the reference implementation. */
     private boolean checksChosenDesign() {
         return replayed.ranOnChosenDesign();
@@ -144,13 +149,13 @@ public record CheckReport(
         if (checksChosenDesign()) {
             return design + " fails " + Phrases.count(count, "replayed counterexample");
         }
-        String stale = Phrases.count(count, "counterexample") + (count == 1 ? " does not" : " do not") + " reproduce";
+        String failing = Phrases.count(count, "replayed file") + (count == 1 ? " fails" : " fail");
         // Each line is a file's name, a colon and the reason.
         List<String> files = replayed.unexpectedResults().stream()
                 .map(line -> line.split(": ", 2)[0])
                 .toList();
         String advice = failure == null ? "pagetwin replay FILE says why" : "fix the failure first";
-        return stale + " (" + Phrases.first(2, files) + "); " + advice;
+        return failing + " (" + Phrases.first(2, files) + "); " + advice;
     }
 
     // ---- gaps
@@ -269,7 +274,7 @@ public record CheckReport(
         }
 
         core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
-        if (failure == null) {
+        if (failure == null && !hasEndedAtAFile()) {
             tests.add(ModelVerdicts.judge(gaps()));
         }
         return tests;

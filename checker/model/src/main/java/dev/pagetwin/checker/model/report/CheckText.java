@@ -33,7 +33,7 @@ public final class CheckText {
     /** The lines that say what was tested and what was not. After a {@link CheckReport.Failure}, only the former. */
     public static ScopeSummary scope(CheckReport report) {
         ScopeSummary scope = new ScopeSummary(describeTested(report));
-        if (report.failure() != null) {
+        if (report.failure() != null || report.hasEndedAtAFile()) {
             return scope;
         }
         ReplaySummary replayed = report.replayed();
@@ -48,6 +48,9 @@ public final class CheckText {
                     "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug") + rest);
         }
         scope.add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED);
+        if (report.suiteText() != null && report.core().searches().isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "the cores, and part of the implementation's suite");
+        }
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();
         if (!neverRan.isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, neverRan));
@@ -71,6 +74,9 @@ public final class CheckText {
         boolean isReference = report.design().equals(Designs.reference().name());
         String design = isReference ? ScopeSummary.describeDesign(Designs.reference()) : report.design();
         String runs = parts.isEmpty() ? "no run has ended" : String.join(", ", parts);
+        if (report.hasEndedAtAFile()) {
+            runs = Phrases.count(replayed.filesReplayed(), "file") + ", and no search, since a file has failed";
+        }
         return design + " against the specification: " + runs + "; seed " + report.seed();
     }
 

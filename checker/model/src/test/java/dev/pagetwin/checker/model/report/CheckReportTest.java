@@ -91,7 +91,7 @@ class CheckReportTest {
         ReplaySummary replayed = new ReplaySummary(
                 2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
         CheckReport report = report(everything(), replayed);
-        assertThat(report.verdictSentence()).startsWith("FAIL: 1 counterexample does not reproduce (");
+        assertThat(report.verdictSentence()).startsWith("FAIL: 1 replayed file fails (");
         assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");
     }
 }
