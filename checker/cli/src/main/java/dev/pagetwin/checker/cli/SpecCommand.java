@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -72,15 +73,10 @@ final class SpecCommand extends Command {
         Path index = site.resolve(SpecSite.INDEX);
         Output.checkFree(index);
         try (ProgressReporter progress = progressReporter("spec")) {
-            Map<String, String> files = SpecSite.files(progress);
-            for (Map.Entry<String, String> entry : files.entrySet()) {
-                Path file = site.resolve(entry.getKey());
-                Output.checkWritableFile("spec", file);
-                if (!Output.freeName(file, entry.getValue()).equals(file)) {
-                    Output.checkFree(file);
-                }
-            }
-            files.forEach((name, text) -> Output.writeOwn(site.resolve(name), text));
+            Map<Path, String> files = new TreeMap<>();
+            SpecSite.files(progress).forEach((name, text) -> files.put(site.resolve(name), text));
+            files.keySet().forEach(file -> Output.checkWritableFile("spec", file));
+            Output.writeOwn(files);
         }
         reportWritten(index);
     }

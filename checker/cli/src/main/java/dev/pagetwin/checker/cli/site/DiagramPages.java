@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.cli.site.RulePages.RuleView;
+import dev.pagetwin.checker.cli.site.SitePages.Link;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
@@ -75,12 +76,20 @@ final class DiagramPages {
         for (ArrowView arrowView : arrowViews) {
             // The template gets the whole diagram as "view", and the page's own arrow as "shown".
             pages.addFromTemplate(
-                    "arrows/" + arrowView.arrow().id() + ".html",
+                    pageOf(arrowView.arrow()),
                     /* template= */ "arrow",
-                    diagram.title() + ": " + arrowView.arrow().label(),
+                    titleOf(arrowView.arrow()),
                     Map.of("view", view, "shown", arrowView));
         }
         return view;
+    }
+
+    private static String pageOf(Arrow arrow) {
+        return "arrows/" + arrow.id() + ".html";
+    }
+
+    private static String titleOf(Arrow arrow) {
+        return arrow.diagram().title() + ": " + arrow.label();
     }
 
     /** Adds the pages of each operation that takes an arrow, and returns the view of the arrow. */
@@ -109,16 +118,17 @@ final class DiagramPages {
         Arrow arrow = trace.arrow();
         String name = trace.operation().name();
         String page = "traces/" + arrow.id() + "-" + name + ".html";
-        String title = arrow.diagram().title() + ": " + arrow.label() + ", by " + name;
-        addTrace(page, title, PassingRun.of(trace.preset(), trace.steps()), arrow.diagram());
+        RuleView rule = rulePages.addRuleOnce(trace.operation());
+        List<Link> owners = List.of(new Link(titleOf(arrow), pageOf(arrow) + "#" + name), rule.link());
+        PassingRun run = PassingRun.of(trace.preset(), trace.steps());
+        addTrace(page, titleOf(arrow) + ", by " + name, run, arrow.diagram(), owners);
         List<String> steps =
                 trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        RuleView rule = rulePages.addRuleOnce(trace.operation());
         return new OperationView(rule, trace, page, steps, recorded.releasesThatTook(arrow, name));
     }
 
     /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
-    void addTrace(String page, String title, PassingRun run, Diagram diagram) {
+    void addTrace(String page, String title, PassingRun run, Diagram diagram, List<Link> owners) {
         Map<Integer, String> remarks = new TreeMap<>();
         for (int step = 1; step <= run.steps().size(); step++) {
             String arrows = arrowsTakenBy(run, step, diagram);
@@ -126,7 +136,7 @@ final class DiagramPages {
                 remarks.put(step, diagram.title() + ": " + arrows);
             }
         }
-        pages.addHtml(page, run.html(title, remarks));
+        pages.addRun(page, run.html(title, remarks), owners);
     }
 
     /** The labels of the diagram's arrows that one step of a run takes; empty if it takes none. */

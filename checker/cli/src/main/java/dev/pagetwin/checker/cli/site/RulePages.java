@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.site;
 
+import dev.pagetwin.checker.cli.site.SitePages.Link;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -37,7 +38,11 @@ final class RulePages {
      * @param file the name of the operation's source file, without {@code .java}
      * @param spans the code, cut into pieces for syntax highlighting and links
      */
-    record RuleView(String name, String function, String comment, String file, List<CodeHighlighter.Span> spans) {}
+    record RuleView(String name, String function, String comment, String file, List<CodeHighlighter.Span> spans) {
+        Link link() {
+            return new Link(name, "rules/" + name + ".html");
+        }
+    }
 
     /** A chapter of the specification: the package with the operations on one subject, such as swap. */
     record ChapterView(String name, List<RuleView> rules) {}
@@ -79,10 +84,11 @@ final class RulePages {
                 .map(ArrowTrace::arrow)
                 .toList();
         pages.addFromTemplate(
-                "rules/" + operation + ".html",
+                rule.link().address(),
                 /* template= */ "rule",
                 /* title= */ operation.name(),
                 Map.of("rule", rule, "arrows", arrows));
+        pages.addToSearch(rule.link(), rule.function(), rule.comment());
         return rule;
     }
 

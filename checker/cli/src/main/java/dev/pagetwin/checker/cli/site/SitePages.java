@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.cli.site;
 
+import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,13 @@ final class SitePages {
 
     /** Whether the site has recordings of real kernels to compare the model with. */
     private final boolean isComparedWithLinux;
+
+    private final List<SearchEntry> searchEntries = new ArrayList<>();
+
+    /** A link, with its address relative to the top of the site. */
+    record Link(String text, String address) {}
+
+    private record SearchEntry(String name, String address, String function, String sentence) {}
 
     SitePages(Progress progress, boolean isComparedWithLinux) {
         this.progress = progress;
@@ -33,10 +42,32 @@ final class SitePages {
         addHtml(page, Templates.page(SpecSite.class, template, templateData, /* script= */ ""));
     }
 
-    void addHtml(String page, String html) {
+    /** Adds the page of a run. It has no menu, so its header gets links to the index and to what it belongs to. */
+    void addRun(String page, String html, List<Link> owners) {
+        int header = html.indexOf("<header");
+        if (header < 0) {
+            throw new IllegalStateException(page + " has no header");
+        }
+        int content = html.indexOf('>', header) + 1;
+        String links = Templates.page(SpecSite.class, "back", Map.of("owners", owners), /* script= */ "");
+        addHtml(page, html.substring(0, content) + links + html.substring(content));
+    }
+
+    private void addHtml(String page, String html) {
         contentByPath.put(page, html);
         // The total is not known in advance, so show only the number of pages so far.
         progress.at(Phrases.count(contentByPath.size(), "page"), /* done= */ 0, /* total= */ 0);
+    }
+
+    /** Lets the search find a place by its name, its kernel function (which may be empty) and its sentence. */
+    void addToSearch(Link link, String function, String sentence) {
+        searchEntries.add(new SearchEntry(link.text(), link.address(), function, sentence));
+    }
+
+    /** The entries are part of the script, because a page that is opened as a file cannot fetch them. */
+    String searchScript() {
+        return Resource.text(SpecSite.class, "search.js") + "offerSearch(" + Templates.jsonForScript(searchEntries)
+                + ");\n";
     }
 
     /** Adds a script or a stylesheet. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.site;
 
+import dev.pagetwin.checker.cli.site.SitePages.Link;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -23,7 +24,7 @@ import java.util.stream.Stream;
  *   <li>{@code traces}: for each arrow, the shortest runs that make that change ({@link DiagramPages});
  *   <li>{@code rules}: a page with the code of each operation of the specification ({@link RulePages});
  *   <li>{@code source}: the source files of the cores and operations, and those they link to ({@link RulePages});
- *   <li>{@code counterexamples}: runs that violate the properties that pagetwin checks ({@link CheckedProperties}).
+ *   <li>{@code counterexamples}: runs that violate the properties that pagetwin checks ({@link PropertyPages}).
  * </ul>
  */
 public final class SpecSite {
@@ -85,7 +86,9 @@ public final class SpecSite {
     /** Adds the introductory example, which follows one page through swap: a table in the index, and a web page. */
     private void addSwapExample() {
         indexData.put("example", SwapExample.table());
-        diagramPages.addTrace("traces/example.html", "One page through swap", SwapExample.run(), Diagram.SAVED_TAGS);
+        Link table = new Link("One page through swap", INDEX + "#example");
+        diagramPages.addTrace(
+                "traces/example.html", table.text(), SwapExample.run(), Diagram.SAVED_TAGS, List.of(table));
     }
 
     /** Adds the tables of the presets that have been searched exhaustively. A preset is a size and a feature set. */
@@ -96,14 +99,15 @@ public final class SpecSite {
     }
 
     private void addProperties() {
-        CheckedProperties properties = CheckedProperties.collect();
-        properties.addCounterexamplePages(pages);
-        indexData.put("properties", properties.modelPropertiesByKind().entrySet());
-        indexData.put("kernelRules", properties.kernelRules());
+        PropertyPages properties = new PropertyPages(pages);
+        indexData.put("kinds", properties.addModelProperties());
+        indexData.put("kernelRules", properties.addKernelRules());
+        properties.addCounterexamples();
     }
 
     private void addAssets() {
         pages.addAsset("mermaid.min.js", Flowcharts.mermaidScript());
+        pages.addAsset("search.js", pages.searchScript());
         pages.addAsset("site.js", Resource.text(SpecSite.class, "site.js"));
         pages.addAsset(
                 "site.css", Resource.text(SpecSite.class, "drawing.css") + Resource.text(SpecSite.class, "site.css"));

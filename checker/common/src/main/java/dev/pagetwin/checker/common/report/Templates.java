@@ -4,6 +4,7 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.samskivert.mustache.Escapers;
 import com.samskivert.mustache.Mustache;
+import com.samskivert.mustache.Template;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.text.Text;
 import java.io.Reader;
@@ -15,6 +16,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Renders Mustache templates as HTML pages that contain their own stylesheet and script. */
 public final class Templates {
@@ -29,6 +31,13 @@ public final class Templates {
 
     /** The partials (included templates) that all pages share. They are resources in this class's package. */
     private static final Set<String> SHARED_PARTIALS = Set.of("head", "sections");
+
+    private static final Map<Resources, Layout> LAYOUTS = new ConcurrentHashMap<>();
+
+    private record Resources(Class<?> owner, String template, String script, String stylesheet) {}
+
+    /** What all pages of one kind share. */
+    private record Layout(Template template, Map<String, String> inlined) {}
 
     private Templates() {}
 
@@ -49,20 +58,25 @@ public final class Templates {
      */
     public static String page(
             Class<?> owner, String template, Map<String, Object> model, String script, String stylesheet) {
-        String style = Resource.text(Templates.class, "page.css")
-                + (stylesheet.isEmpty() ? "" : Resource.text(owner, stylesheet));
-        String code = script.isEmpty() ? "" : Resource.text(owner, script);
+        Layout layout = LAYOUTS.computeIfAbsent(new Resources(owner, template, script, stylesheet), Templates::load);
         Map<String, Object> variables = new HashMap<String, Object>(model);
         // "controls" is the HTML of interactive controls. Only a page served by "pagetwin show --serve" has them.
         variables.putIfAbsent("controls", "");
-        variables.put("style", style);
-        variables.put("script", code);
-        // The page's Content Security Policy lists these hashes, to allow the inlined stylesheet and script.
-        variables.put("styleHash", hash(style));
-        variables.put("scriptHash", hash(code));
+        variables.putAll(layout.inlined());
+        return layout.template().execute(variables);
+    }
+
+    private static Layout load(Resources resources) {
+        Class<?> owner = resources.owner();
+        String style = Resource.text(Templates.class, "page.css")
+                + (resources.stylesheet().isEmpty() ? "" : Resource.text(owner, resources.stylesheet()));
+        String script = resources.script().isEmpty() ? "" : Resource.text(owner, resources.script());
         Mustache.TemplateLoader partials =
                 name -> template(SHARED_PARTIALS.contains(name) ? Templates.class : owner, name);
-        return COMPILER.withLoader(partials).compile(template(owner, template)).execute(variables);
+        return new Layout(
+                COMPILER.withLoader(partials).compile(template(owner, resources.template())),
+                // The page's Content Security Policy lists the hashes, to allow the inlined stylesheet and script.
+                Map.of("style", style, "script", script, "styleHash", hash(style), "scriptHash", hash(script)));
     }
 
     /** One-line JSON, safe inside a script element. */

@@ -12,7 +12,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -77,7 +79,8 @@ public final class Output {
         if (Inputs.contain(file)) {
             throw new BadInput(file + ": cannot be written, it is an input of this command");
         }
-        store(file, text.getBytes(StandardCharsets.UTF_8));
+        byte[] content = text.getBytes(StandardCharsets.UTF_8);
+        OwnFiles.mark(store(file, content), content);
     }
 
     /**
@@ -86,18 +89,39 @@ public final class Output {
      * @throws BadInput if the name is taken by an input or a file of the user's, or the file cannot be written
      */
     public static void writeOwn(Path file, String text) {
-        byte[] content = OwnFiles.content(file, text);
-        if (!OwnFiles.holds(file, content)) {
-            checkFree(file);
-            store(file, content);
-        }
+        writeOwn(Map.of(file, text));
     }
 
-    private static void store(Path file, byte[] content) {
+    /**
+     * Writes several files whose names pagetwin has chosen.
+     *
+     * @throws BadInput if a name is taken, in which case no file is written, or if a file cannot be written
+     */
+    public static void writeOwn(Map<Path, String> texts) {
+        Map<Path, byte[]> changed = new LinkedHashMap<>();
+        texts.forEach((file, text) -> {
+            byte[] content = OwnFiles.content(file, text);
+            if (!OwnFiles.holds(file, content)) {
+                checkFree(file);
+                changed.put(file, content);
+            }
+        });
+        changed.forEach((file, content) -> {
+            // The user may have saved the file meanwhile.
+            checkFree(file);
+            store(file, content);
+            if (!OwnFiles.isPage(file)) {
+                OwnFiles.mark(file, content);
+            }
+        });
+    }
+
+    /** Returns the file that was written, which for a link is its target. */
+    private static Path store(Path file, byte[] content) {
         try {
             Path target = Files.isRegularFile(file) ? file.toRealPath() : file;
             AtomicFile.write(target, content);
-            OwnFiles.mark(target, content);
+            return target;
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be written, " + reason(e));
         }

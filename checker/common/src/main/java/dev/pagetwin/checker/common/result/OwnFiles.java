@@ -2,6 +2,7 @@ package dev.pagetwin.checker.common.result;
 
 import dev.pagetwin.checker.common.host.Digest;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -22,10 +23,21 @@ final class OwnFiles {
 
     private OwnFiles() {}
 
+    /** Whether the file's {@link #content} carries its digest, so that it needs no {@link #mark}. */
+    static boolean isPage(Path file) {
+        return file.toString().endsWith(".html");
+    }
+
     /** The bytes to store for a text. */
     static byte[] content(Path file, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        return file.toString().endsWith(".html") ? (text + seal(bytes)).getBytes(StandardCharsets.UTF_8) : bytes;
+        if (!isPage(file)) {
+            return bytes;
+        }
+        return ByteBuffer.allocate(bytes.length + SEAL_BYTES)
+                .put(bytes)
+                .put(seal(bytes).getBytes(StandardCharsets.UTF_8))
+                .array();
     }
 
     private static String seal(byte[] page) {
