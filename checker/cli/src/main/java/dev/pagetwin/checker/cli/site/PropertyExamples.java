@@ -10,9 +10,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /** Chooses, for a property, the seeded bug that shows the failure which its sentence describes. */
 final class PropertyExamples {
+    /** The bugs that were seeded for these properties break them less plainly than the ones named here. */
+    private static final Map<String, String> CHOSEN_BUGS = Map.of(
+            "TagBlockHoldsTagsOrData", "tagstorage-claims-data",
+            "TagStateIsWellFormed", "tagstorage-storage-counts-as-reserved");
+
     record Example(SeededBug bug, Counterexample cex) {
         String page() {
             return "counterexamples/" + bug.id() + ".html";
@@ -34,6 +40,10 @@ final class PropertyExamples {
     }
 
     Example ofProperty(String property) {
+        String chosen = CHOSEN_BUGS.get(property);
+        if (chosen != null) {
+            return ofBug(chosen);
+        }
         return examples.stream()
                 .filter(example -> example.cex().divergence().broken().contains(property))
                 .min(clearestFirst(property))
@@ -52,8 +62,9 @@ final class PropertyExamples {
      * where they can, and other designs stretch them: to an idle block of tag storage, for example.
      */
     private static Comparator<Example> clearestFirst(String property) {
-        return Comparator.comparing((Example example) -> !example.bug().property().equals(property))
-                .thenComparing(example -> !example.bug().category().equals("mte"))
+        return Comparator.comparing(
+                        (Example example) -> !example.bug().property().equals(property))
+                .thenComparing(example -> !example.bug().category().startsWith("mte/"))
                 .thenComparingInt(example -> example.cex().divergence().broken().size())
                 .thenComparingInt(example -> example.cex().steps().size());
     }

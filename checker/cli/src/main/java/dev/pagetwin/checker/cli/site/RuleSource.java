@@ -3,10 +3,12 @@ package dev.pagetwin.checker.cli.site;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The source code of one operation of the specification, as the web site and the command {@code list ops} quote it.
@@ -20,6 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param code the text of the record, with the operation's precondition and effect
  */
 record RuleSource(String file, String comment, String code) {
+    /** The highlighter asks for a file at each call in the code, and a search of the class path is slow. */
+    private static final Map<String, Optional<String>> TEXTS = new ConcurrentHashMap<>();
+
     static RuleSource of(OpKind operation) {
         String file = operation.type().getNestHost().getSimpleName();
         String source = fileText(file);
@@ -37,31 +42,26 @@ record RuleSource(String file, String comment, String code) {
 
     /** The source of one of the specification's top-level classes, without its package and imports. */
     static String fileText(String file) {
-        String resource = findResource(file);
-        if (resource == null) {
-            throw new IllegalStateException("no chapter has " + file + ".java");
-        }
-        return Resource.text(RuleSource.class, resource)
-                .replaceAll("(?m)^(package|import) .*\\n", "")
-                .strip();
+        return findText(file).orElseThrow(() -> new IllegalStateException("no chapter has " + file + ".java"));
     }
 
     /** Whether the source of a class, such as "Fork", is available. */
     static boolean hasFile(String file) {
-        return findResource(file) != null;
+        return findText(file).isPresent();
     }
 
-    /**
-     * Returns the name of the resource with a class's source, or null if there is none. Looks in each package of
-     * operations ({@code op/swap} and so on), in {@code op/shared} and in {@code core}.
-     */
-    private static @Nullable String findResource(String file) {
-        // Ops.CHAPTERS has the names of the packages of operations, such as "swap".
+    private static Optional<String> findText(String file) {
+        return TEXTS.computeIfAbsent(file, RuleSource::read);
+    }
+
+    private static Optional<String> read(String file) {
         return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
                 .map(directory -> "/spec-site/" + directory + "/" + file + ".java")
                 .filter(name -> RuleSource.class.getResource(name) != null)
                 .findFirst()
-                .orElse(null);
+                .map(name -> Resource.text(RuleSource.class, name)
+                        .replaceAll("(?m)^(package|import) .*\\n", "")
+                        .strip());
     }
 
     /** Removes the markup from the text of a javadoc comment, and joins its lines. */

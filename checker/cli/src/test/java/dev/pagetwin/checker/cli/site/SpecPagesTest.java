@@ -7,6 +7,9 @@ import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
+import org.jsoup.nodes.Element;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +56,7 @@ class SpecPagesTest {
 
         SiteLinks.assertComplete(files);
         assertClaimsNothingAboutLinux(files);
+        assertEachExampleBreaksItsProperty(files);
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
                 .isEqualTo(RuleSource.fileText("Fork"));
     }
@@ -78,8 +83,20 @@ class SpecPagesTest {
         assertThat(CliRun.of("spec", directory).code()).isZero();
         Path page = directory.resolve("traces/example.html");
         Files.writeString(page, Files.readString(page).replace("<body", "<!-- mine --><body"));
+        Files.delete(directory.resolve(SpecSite.INDEX));
         assertThat(CliRun.of("spec", directory).err()).hasLineCount(1).contains("example.html: exists");
+        assertThat(directory.resolve(SpecSite.INDEX)).doesNotExist();
         assertThat(page).content().contains("<!-- mine -->");
+    }
+
+    private static void assertEachExampleBreaksItsProperty(Map<String, String> files) {
+        List<Element> links = Jsoup.parse(files.get(SpecSite.INDEX)).select(".properties dt a");
+        assertThat(links).hasSize(Invariants.ALL.size() + Monitors.ALL.size() + Liveness.values().length);
+        for (Element link : links) {
+            assertThat(Jsoup.parse(files.get(link.attr("href"))).text())
+                    .contains("Breaks " + link.text())
+                    .doesNotContain("On replay,");
+        }
     }
 
     private static void assertClaimsNothingAboutLinux(Map<String, String> files) {

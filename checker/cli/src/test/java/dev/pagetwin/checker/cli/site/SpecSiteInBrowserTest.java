@@ -79,6 +79,9 @@ public class SpecSiteInBrowserTest {
         assertThat(browser.text("#detail")).contains("swap entry → present");
         browser.press("ArrowLeft");
         assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("6");
+        assertThat(browser.accessibilityViolations()).isEmpty();
+        follow("#back a:last-child", "rules");
+        assertThat(browser.text("h1")).isEqualTo("unuse");
         assertThat(browser.errors()).isEmpty();
         assertThat(browser.requests()).allMatch(address -> address.startsWith("file:"));
     }
@@ -108,6 +111,48 @@ public class SpecSiteInBrowserTest {
         assertThat(browser.text("#detail .first")).contains("Breaks " + invariant);
     }
 
+    @Test
+    protected void aSearchLeadsToTheLeakOfSavedTagsAndALinkLeadsBack() throws Exception {
+        browser.open(site.toUri() + "rules/fork.html");
+        search("saved tags OWNER");
+        assertThat(browser.text("#found li")).contains("NoLeakedTagStorage", "All saved tags have an owner.");
+        browser.follow("#found a");
+        browser.await(DRAWN);
+
+        follow("dt:target a", "counterexamples");
+        assertThat(browser.text("h1")).contains("saved tags leak", "slot");
+        assertThat(browser.text("#detail")).contains("Breaks NoLeakedTagStorage");
+
+        browser.follow("#back a:last-child");
+        browser.await(DRAWN);
+        assertThat(browser.text("dt:target")).isEqualTo("NoLeakedTagStorage");
+        assertThat(browser.errors()).isEmpty();
+        assertThat(browser.requests()).allMatch(address -> address.startsWith("file:"));
+    }
+
+    @Test
+    protected void theSearchFindsKernelFunctionsAndWorksByKeyboard() throws Exception {
+        open(SpecSite.INDEX);
+        search("<b>[nothing");
+        assertThat(browser.text("#found")).startsWith("No operation");
+        browser.press("Escape");
+        assertThat(browser.eval("document.getElementById('found').hidden").getAsBoolean())
+                .isTrue();
+
+        browser.type("unuse_pte()");
+        assertThat(browser.text("#found a")).isEqualTo("unuse");
+        browser.press("Escape");
+
+        browser.type("CallsFinish");
+        browser.press("Enter");
+        browser.await("location.hash === '#CallsFinish' && document.getElementById('found').hidden");
+    }
+
+    private static void search(String words) {
+        browser.click("#search input");
+        browser.type(words);
+    }
+
     @ParameterizedTest
     @CsvSource({"1280, light", "400, dark"})
     protected void pagesAreAccessibleAndFitTheirWidth(int width, String scheme) throws Exception {
@@ -115,6 +160,7 @@ public class SpecSiteInBrowserTest {
         browser.scheme(scheme);
         for (String page : List.of(SpecSite.INDEX, SWAP_IN)) {
             open(page);
+            search("swap");
             assertThat(browser.accessibilityViolations()).as(page).isEmpty();
             assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
                     .as(page)
