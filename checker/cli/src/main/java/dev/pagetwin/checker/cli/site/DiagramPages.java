@@ -74,12 +74,12 @@ final class DiagramPages {
         List<String> mermaid = new Flowcharts(recorded).mermaid(diagram).lines().toList();
         DiagramView view = new DiagramView(diagram, introduction, mermaid, List.copyOf(arrowViews));
         for (ArrowView arrowView : arrowViews) {
-            // The template gets the whole diagram as "view", and the page's own arrow as "shown".
+            // These are lists, because Mustache turns any other value into a string to see whether it is empty.
             pages.addFromTemplate(
                     pageOf(arrowView.arrow()),
                     /* template= */ "arrow",
                     titleOf(arrowView.arrow()),
-                    Map.of("view", view, "shown", arrowView));
+                    Map.of("view", List.of(view), "shown", List.of(arrowView)));
         }
         return view;
     }
