@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -68,6 +69,11 @@ public final class FieldSnapshot {
 
     /** The values that differ from an earlier snapshot, such as {@code users[4]: 1 -> 0}. */
     public List<FieldChange> changesSince(FieldSnapshot earlier) {
+        return changesSince(earlier, _ -> null);
+    }
+
+    /** @param asTags gives the text of an array that is known to hold tags, and null for any other value */
+    public List<FieldChange> changesSince(FieldSnapshot earlier, Function<Object, @Nullable String> asTags) {
         List<String> paths = Stream.<String>concat(earlier.values.keySet().stream(), values.keySet().stream())
                 .filter(path -> !Objects.deepEquals(earlier.values.get(path), values.get(path)))
                 .distinct()
@@ -77,17 +83,21 @@ public final class FieldSnapshot {
         for (String path : paths) {
             Object before = earlier.values.get(path);
             Object after = values.get(path);
-            if (before != null && after != null && areArraysOfSameShape(before, after)) {
+            if (before != null && after != null && areArraysOfSameShape(before, after) && asTags.apply(after) == null) {
                 changes.addAll(changedElements(path, before, after));
             } else {
-                changes.add(new FieldChange(path, text(before), text(after)));
+                changes.add(new FieldChange(path, text(before, asTags), text(after, asTags)));
             }
         }
         return changes;
     }
 
-    private static String text(@Nullable Object value) {
-        return value == null ? FieldChange.NONE : ObjectText.of(value);
+    private static String text(@Nullable Object value, Function<Object, @Nullable String> asTags) {
+        if (value == null) {
+            return FieldChange.NONE;
+        }
+        String tags = asTags.apply(value);
+        return tags == null ? ObjectText.of(value) : tags;
     }
 
     private static boolean areArraysOfSameShape(Object before, Object after) {

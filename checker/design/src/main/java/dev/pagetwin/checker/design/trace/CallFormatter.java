@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -15,7 +16,10 @@ import dev.pagetwin.spec.state.MmId;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -37,6 +41,9 @@ final class CallFormatter {
 
     /** The size of the modelled machine: its numbers of processes, swap slots and so on. */
     private final Bounds bounds;
+
+    /** The text of each buffer of packed tags that a call has had, by its content. */
+    private final Map<ByteBuffer, String> packedTags = new HashMap<>();
 
     /**
      * An argument or a result.
@@ -87,6 +94,12 @@ final class CallFormatter {
             return text.toString();
         }
         return text + " = " + formatResult(method, completion).text();
+    }
+
+    /** An array in a design's fields as tags, if a call has had these bytes as packed tags; otherwise null. */
+    @Nullable
+    String asPackedTags(Object array) {
+        return array instanceof byte[] bytes ? packedTags.get(ByteBuffer.wrap(bytes)) : null;
     }
 
     private FormattedValue formatResult(Method method, Invocation.Completion completion) {
@@ -141,13 +154,14 @@ final class CallFormatter {
             return formatNumber(name, type, number);
         }
         if (value instanceof byte[] tags && name.equals(TAGS_OUT)) {
-            StringBuilder digits = new StringBuilder();
-            for (byte tag : tags) {
-                boolean isValidTag = tag == (tag & 0xf); // a tag has four bits
-                digits.append(isValidTag ? Character.forDigit(tag, 16) : '?');
-            }
-            // Abbreviate long runs of the same digit.
-            return FormattedValue.plain(RunLengths.ofTags(digits.toString()));
+            return FormattedValue.plain(RunLengths.ofTags(tags));
+        }
+        if (value instanceof byte[] packed && name.equals("packed") && packed.length == (bounds.granules() + 1) / 2) {
+            byte[] tags = new byte[bounds.granules()];
+            NibbleTags.unpack(packed, tags);
+            String text = "tags " + RunLengths.ofTags(tags);
+            packedTags.put(ByteBuffer.wrap(packed.clone()), text);
+            return FormattedValue.plain(text);
         }
         return FormattedValue.plain(ObjectText.of(value));
     }

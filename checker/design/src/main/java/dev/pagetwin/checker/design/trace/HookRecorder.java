@@ -43,6 +43,8 @@ public final class HookRecorder implements CallTracer {
     private static final Set<String> QUERY_HOOKS = Set.of("get", "expectedTags", "expectedFileTags");
 
     private final StepLog log;
+
+    private final CallFormatter formatter;
     private final ServiceRecorder services;
 
     /** Boots a kernel whose calls go through this recorder. */
@@ -57,7 +59,8 @@ public final class HookRecorder implements CallTracer {
      * @param booter boots the kernel, with hooks that the given recorder has {@linkplain #wrap wrapped}
      */
     public HookRecorder(Bounds bounds, Function<HookRecorder, Kernel> booter) {
-        this.log = new StepLog(new CallFormatter(bounds));
+        this.formatter = new CallFormatter(bounds);
+        this.log = new StepLog(formatter);
         this.services = new ServiceRecorder(log);
         this.booter = booter;
     }
@@ -168,7 +171,7 @@ public final class HookRecorder implements CallTracer {
         services.hookEnds();
 
         List<FieldChange> changes =
-                before == null ? List.of() : FieldSnapshot.take(design).changesSince(before);
+                before == null ? List.of() : FieldSnapshot.take(design).changesSince(before, formatter::asPackedTags);
         log.addHook(call, completion, location, services.recorded(), services.unrecordedCount(), changes);
         return completion;
     }

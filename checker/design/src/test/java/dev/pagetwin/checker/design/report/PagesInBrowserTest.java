@@ -119,7 +119,7 @@ class PagesInBrowserTest {
         browser.size(1280, HEIGHT);
         String address = open(WrongDesign.SWAP, project);
         assertThat(selected()).isEqualTo("10");
-        assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "spec: tags 7");
+        assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "expected: tags 7 0");
 
         Stream.of("ArrowUp", "ArrowLeft", "ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown")
                 .forEach(browser::press);
@@ -135,8 +135,8 @@ class PagesInBrowserTest {
         assertThat(browser.text(".excerpt .shown")).contains("env().readTags(pfn, tags);");
 
         browser.click("#step-5 a");
-        assertThat(browser.text("#state del")).startsWith("-> p0 rw");
-        assertThat(browser.text("#state ins")).startsWith("-> swap s0");
+        assertThat(browser.text("#state del")).startsWith("PTE -> p0 rw");
+        assertThat(browser.text("#state ins")).startsWith("PTE -> swap s0");
 
         browser.press("Home");
         browser.press("ArrowUp");
@@ -144,6 +144,73 @@ class PagesInBrowserTest {
         browser.open(address + "#step-3");
         assertThat(browser.text("#state ins")).startsWith("tags 7");
         assertThat(browser.errors()).isEmpty();
+    }
+
+    private static void openCommitted(String bug) throws Exception {
+        browser.size(1280, HEIGHT);
+        open(bug, Pages.page(Pages.of(bug)), "");
+        browser.picture(pictures().resolve(bug + ".png"));
+    }
+
+    /** The text of an object's rows in a table of the state, or empty if the table lacks the object. */
+    private static String rows(String table, String object) {
+        return browser.eval("[...document.querySelectorAll('#state " + table + " tbody')]"
+                        + ".filter(rows => rows.querySelector('th')?.firstChild.textContent === '" + object + "')"
+                        + ".map(rows => rows.innerText).join()")
+                .getAsString();
+    }
+
+    @Test
+    void aSlotHoldsDataAndTheTagStoreHoldsTheTags() throws Exception {
+        openCommitted("unuse-forgets-restore");
+        assertThat(rows(".failure", "p0")).contains("tags 0", "expected: tags 1");
+        for (int step = 6; step <= 9; step++) {
+            browser.click("#step-" + step + " a");
+            assertThat(rows("table", "s0")).contains("swap slot", "data 0").doesNotContain("tags");
+            assertThat(rows("table", "s0 tag buffer")).contains("in the tag store", "tags 1");
+            assertThat(rows(".expected", "A v0")).contains("data 0, tags 1");
+            assertThat(rows("table:not(.expected)", "A v0")).doesNotContain("tags 1");
+        }
+        openCommitted("save-never-stores");
+        assertThat(rows(".failure", "s0 tag buffer")).contains("none", "expected: present, tags 1");
+        assertThat(rows("table", "s0")).contains("swap slot").doesNotContain("tags");
+        assertThat(browser.text("#detail .first")).contains("saved tags of slot s0: found none, expected 1");
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void aLeakedBufferIsMarked() throws Exception {
+        openCommitted("swap-range-free-forgets-invalidate");
+        assertThat(browser.text("#state .failure mark")).isEqualTo("present, tags 0");
+        assertThat(rows(".failure", "s0 tag buffer")).contains("present, tags 0", "expected: none");
+        assertThat(rows(".unchanged", "s0 tag buffer")).isEmpty();
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void aBrokenContpteBlockHasFoundAndExpected() throws Exception {
+        openCommitted("set-keeps-cont");
+        assertThat(browser.text("#detail .first"))
+                .contains("found PTE_CONT only in v2, expected PTE_CONT in 2 valid PTEs, or in none");
+        assertThat(browser.text("#state .failure mark")).isEqualTo("PTE_CONT only in v2");
+        assertThat(rows(".failure", "A v2")).contains("PTE -> p0", "PTE_CONT", "expected: no PTE_CONT");
+        assertThat(browser.accessibilityViolations()).isEmpty();
+        browser.click("#step-2 a");
+        assertThat(count("#state .failure")).isZero();
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void theTagsOfTwoGranulesAreKeptApart(@TempDir Path project) throws Exception {
+        browser.size(1280, HEIGHT);
+        open(WrongDesign.SWAP, project);
+        assertThat(browser.text("#detail .first")).contains("found 0 0, expected 7 0");
+        browser.click("#step-3 a");
+        assertThat(browser.text("#state ins")).isEqualTo("tags 7 0");
+        browser.click("#step-6 a");
+        assertThat(browser.text("#detail-6")).contains("packed=tags 7 0", "saved[0]: none -> tags 7 0");
+        assertThat(browser.eval("document.querySelector('#detail').textContent").getAsString())
+                .doesNotContainPattern("\\b(70|07|00)\\b");
     }
 
     @Test

@@ -105,12 +105,12 @@ class UsersSideTest {
                 .containsSubsequence(
                         "6 reclaim.writeback",
                         "prepareToSwap(pfn=p0, slot=s0) = true " + lineOf("WrongKey", "env().tagged"),
-                        "env.readTags(pfn=p0, packed=bytes 07) " + lineOf("WrongKey", "readTags"),
-                        "saved[1]: none -> bytes 07",
+                        "env.readTags(pfn=p0, packed=tags 7) " + lineOf("WrongKey", "readTags"),
+                        "saved[1]: none -> tags 7",
                         "then the checker asks: expectedTags(mm=A, va=v0, slot=s0) = false")
                 .containsOnlyOnce("expectedTags")
                 .doesNotContain("prepNewPage");
-        assertThat(report.html()).contains(lineOf("WrongKey", "readTags"), "saved[1]: none -&gt; bytes 07");
+        assertThat(report.html()).contains(lineOf("WrongKey", "readTags"), "saved[1]: none -&gt; tags 7");
     }
 
     @Test
@@ -152,7 +152,7 @@ class UsersSideTest {
                         "users[16]: 0 -> 2",
                         "env.releaseBlock(block=p16) throws IllegalStateException "
                                 + lineOf("EarlyRelease", "releaseBlock"),
-                        "p16 tag block 2: holds the tags of 2 pages");
+                        "p16 tag block 2: used by 2 pages");
     }
 
     @Test
@@ -182,7 +182,7 @@ class UsersSideTest {
         assertThat(report.cex().divergence().summary()).contains("impl saved[1001] (breaks");
         assertThat(report.text())
                 .contains(
-                        "saved[1001]: none -> bytes 00*2000 07 00*47",
+                        "saved[1001]: none -> tags 0*4000 7 0*95",
                         "swapInvalidatePage(slot=s1001)",
                         "The file has them all",
                         "Left out: the changes before step")

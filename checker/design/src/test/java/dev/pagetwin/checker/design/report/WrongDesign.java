@@ -21,7 +21,7 @@ enum WrongDesign {
             "BySlot",
             "env().writeTags(pfn, saved.get(slot));",
             "env().writeTags(pfn, new byte[saved.get(slot).length]);",
-            CompiledDesigns.SWAP_OUT + "; readahead; swapoff; unuse"),
+            "bounds granules=2; " + CompiledDesigns.SWAP_OUT + "; readahead; swapoff; unuse"),
     CONTPTE(
             "FoldOnMap",
             "env.flush(mm, first, env.contPtes());",

@@ -16,7 +16,7 @@ public record FieldChange(String field, String before, String after) {
         return after.equals(NONE);
     }
 
-    /** The change as a line of a report: {@code saved[3]: none -> bytes 07}. */
+    /** The change as a line of a report: {@code saved[3]: none -> tags 7 0}. */
     public String text() {
         return field + ": " + before + " -> " + after;
     }

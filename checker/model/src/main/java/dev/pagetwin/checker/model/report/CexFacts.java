@@ -4,12 +4,15 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.StatePath;
+import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,10 +36,67 @@ public final class CexFacts {
     public static List<Difference> differencesToList(Divergence divergence) {
         // If the step has thrown, the exception is the first difference.
         boolean hasKnownThrowSite = divergence.throwSite() != null;
-        return divergence.differences().stream()
+        return readable(divergence).stream()
                 .skip(hasKnownThrowSite ? 1 : 0)
                 .filter(difference -> !difference.isResult())
                 .toList();
+    }
+
+    /**
+     * The differences as reports word them. A counterexample file runs the tags of a page together, and files a slot's
+     * saved tags under the slot, as {@code slot s0 / content / tags} and {@code tagState}.
+     */
+    static List<Difference> readable(Divergence divergence) {
+        List<Difference> readable = new ArrayList<>();
+        for (Difference recorded : divergence.differences()) {
+            Difference difference = withReadableValues(recorded.brief());
+            boolean isOfContent =
+                    difference.place().isInSlot() && difference.path().contains(" / content / ");
+            if (!isOfContent) {
+                readable.add(difference);
+            } else if (difference.place().endsAt("data")) {
+                readable.add(reworded(
+                        difference, "data of " + difference.place().first(), difference.spec(), difference.impl()));
+            } else {
+                addSavedTags(readable, difference);
+            }
+        }
+        return readable;
+    }
+
+    /** A difference in whether tags are saved follows that in the tags, if there is one, and is merged with it. */
+    private static void addSavedTags(List<Difference> readable, Difference difference) {
+        String path = "saved tags of " + difference.place().first();
+        if (difference.place().endsAt("tags")) {
+            readable.add(reworded(difference, path, difference.spec(), difference.impl()));
+            return;
+        }
+        boolean hasValues = !readable.isEmpty() && readable.getLast().path().equals(path);
+        Difference values = hasValues ? readable.removeLast() : reworded(difference, path, "all 0", "all 0");
+        boolean isMissing = difference.spec().equals("tagged");
+        readable.add(reworded(values, path, isMissing ? values.spec() : "none", isMissing ? "none" : values.impl()));
+    }
+
+    private static Difference withReadableValues(Difference difference) {
+        String spec = readableValue(difference.place(), difference.spec());
+        String impl = readableValue(difference.place(), difference.impl());
+        return new Difference(difference.place(), spec, impl, difference.discrepancy());
+    }
+
+    private static String readableValue(StatePath place, String value) {
+        if (place.endsAt("tags") && value.matches("[0-9a-f]+")) {
+            return RunLengths.ofTags(value);
+        }
+        return place.endsAt("data") ? dataInHex(value) : value;
+    }
+
+    /** A difference has data in decimal, but steps and their results have it in hexadecimal. */
+    static String dataInHex(String decimal) {
+        return decimal.matches("[0-9]{1,9}") ? Integer.toHexString(Integer.parseInt(decimal)) : decimal;
+    }
+
+    private static Difference reworded(Difference difference, String path, String spec, String impl) {
+        return new Difference(difference.place().printedAs(path), spec, impl, difference.discrepancy());
     }
 
     /** Maps the name of each broken property to the sentence that states it. A design's own properties are left out. */

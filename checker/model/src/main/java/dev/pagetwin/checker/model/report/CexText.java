@@ -110,7 +110,6 @@ public final class CexText {
         List<Difference> differences = CexFacts.differencesToList(divergence);
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
-                .map(Difference::brief)
                 .forEach(difference -> lines.addAll(wrapWithHangingIndent(describe(difference))));
         if (differences.size() > DIFFERENCES_SHOWN) {
             lines.add("... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
@@ -30,19 +29,25 @@ final class ContpteTimelines {
         if (!hasContpte(bounds)) {
             return blocks;
         }
-        int ptesPerBlock = bounds.cont();
-        List<Va> addresses = bounds.vaIds();
         for (MmId mm : bounds.mmIds()) {
-            for (int first = 0; first < bounds.vas(); first += ptesPerBlock) {
-                List<Va> block = addresses.subList(first, Math.min(bounds.vas(), first + ptesPerBlock));
-                Va start = block.get(0);
-                Va end = block.getLast();
-                blocks.put(
-                        TimelineKind.CONTPTE.key(range(mm, start, end) + " contpte", start, end),
-                        describeContBits(snapshot, mm, block));
+            for (int first = 0; first < bounds.vas(); first += bounds.cont()) {
+                List<Va> block = addressesOfBlock(bounds, Va.of(first));
+                blocks.put(block(bounds, mm, block.getFirst()), describeContBits(snapshot, mm, block));
             }
         }
         return blocks;
+    }
+
+    /** The addresses of the block around an address. The address space may end before the block does. */
+    static List<Va> addressesOfBlock(Bounds bounds, Va va) {
+        int first = va.index() - va.index() % bounds.contPtes();
+        return bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.contPtes()));
+    }
+
+    static TimelineKind.Key block(Bounds bounds, MmId mm, Va va) {
+        List<Va> block = addressesOfBlock(bounds, va);
+        String name = range(mm, block.getFirst(), block.getLast()) + " contpte";
+        return TimelineKind.CONTPTE.key(name, block.getFirst(), block.getLast());
     }
 
     private static boolean hasContpte(Bounds bounds) {
@@ -50,13 +55,11 @@ final class ContpteTimelines {
         return bounds.cont() > 1;
     }
 
-    private static String describeContBits(RecordedRun.StepSnapshot snapshot, MmId mm, List<Va> block) {
+    static String describeContBits(RecordedRun.StepSnapshot snapshot, MmId mm, List<Va> block) {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
-            // rawPtes() has keys such as "A v0", and lacks the empty PTEs.
-            long pte = snapshot.implOnly().rawPtes().getOrDefault(mm + " " + va, PteCodec.NONE);
-            if (PteCodec.isCont(pte)) {
+            if (snapshot.implOnly().hasPteCont(mm, va)) {
                 with.add(va.symbol());
             } else {
                 without.add(va.symbol());
@@ -84,9 +87,7 @@ final class ContpteTimelines {
             List<String> ranges = new ArrayList<>();
             for (HardwareEvent event : recording.snapshotAfter(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {
-                    boolean reachesOtherCpus = flush.agents().contains(Agent.OTHER_CPU);
-                    String range = range(flush.mm(), flush.first(), flush.last());
-                    ranges.add(range + (reachesOtherCpus ? "" : " on this CPU"));
+                    ranges.add(describeFlush(flush));
                 }
             }
             if (!ranges.isEmpty()) {
@@ -97,6 +98,15 @@ final class ContpteTimelines {
             return List.of();
         }
         return List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", /* symbols= */ List.of(), changes));
+    }
+
+    /** The flushed range, and the TLBs that the flush has missed. */
+    static String describeFlush(HardwareEvent.Flushed flush) {
+        String range = range(flush.mm(), flush.first(), flush.last());
+        if (!flush.agents().contains(Agent.OTHER_CPU)) {
+            return range + " on this CPU only";
+        }
+        return flush.agents().contains(Agent.DEVICE) ? range : range + " but not in devices";
     }
 
     /**
@@ -111,7 +121,7 @@ final class ContpteTimelines {
     }
 
     /** A range of addresses, such as {@code A v0-v3} for the virtual pages 0 to 3 of process A. */
-    private static String range(MmId mm, Va first, Va last) {
+    static String range(MmId mm, Va first, Va last) {
         return mm + " " + first + (first.equals(last) ? "" : "-" + last);
     }
 }

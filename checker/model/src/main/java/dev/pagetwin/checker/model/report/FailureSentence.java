@@ -150,7 +150,12 @@ public final class FailureSentence {
         boolean fitsInInt = expected.matches("[0-9]{1,9}");
         boolean hasStored =
                 fitsInInt && stores.hasStoredValue(Kind.DATA, read.process(), read.va(), Integer.parseInt(expected));
-        return new WrongValue(read.process(), "the value " + found, read.va().symbol(), expected, hasStored);
+        return new WrongValue(
+                read.process(),
+                "the value " + CexFacts.dataInHex(found),
+                read.va().symbol(),
+                CexFacts.dataInHex(expected),
+                hasStored);
     }
 
     /**
@@ -180,7 +185,7 @@ public final class FailureSentence {
         if (failure.differences().isEmpty()) {
             return describeBrokenRule(call);
         }
-        Difference first = failure.differences().get(0);
+        Difference first = CexFacts.readable(failure).getFirst();
         return switch (failure.failure()) {
             case CRASH -> call + " goes wrong: " + describeProblem(first);
             case REPRESENTATION -> call + " corrupts the kernel's state: " + describeProblem(first);

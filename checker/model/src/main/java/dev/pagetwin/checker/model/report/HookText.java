@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <pre>
  * swapRestore(slot=s0, pfn=p1)           MyTags.java:31
  *   env.setTagged(pfn=p1)                MyTags.java:33
- *   saved[0]: bytes 07 -&gt; none
+ *   saved[0]: tags 7 0 -&gt; none
  * </pre>
  *
  * <p>A step can make thousands of calls, so many are left out: {@link HookFilter} drops the hooks that tell the reader

@@ -1,13 +1,15 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
@@ -21,51 +23,73 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes each object of one state in words. An object is a process, an address, a page frame, a swap slot and so on.
- * {@link ObjectTimelines} compares the descriptions of successive states, to show what each step has changed.
+ * Describes each object of one state in words, as a list of attributes: {@code ["VMA rw mte", "PTE -> p0 rw", ...]}. An
+ * object always has the same attributes in the same order, so two states can be compared attribute by attribute.
  *
- * <p>A description is a list of attributes, such as {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an
- * address. An object always has the same attributes in the same order, so two states can be compared attribute by
- * attribute. Objects have short names: {@code A} is a process, {@code v0} an address, {@code p0} a page frame, and
- * {@code s0} a swap slot. An id's {@code symbol()} and {@code toString()} both give this name.
- *
- * <p>The specification also remembers what user space has stored, to check later reads. That is not described.
+ * <p>Where the two sides agree only because a difference is tolerated, both get the implementation's real value.
  */
 final class ObjectDescriptions {
+    static final String PTE_CONT = "PTE_CONT";
+
     private final Map<TimelineKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
+    private final ImplOnlyState real;
+    private final Machine spec;
+    private final Machine impl;
 
-    private ObjectDescriptions() {}
+    private ObjectDescriptions(RecordedRun.StepSnapshot snapshot) {
+        this.real = snapshot.implOnly();
+        this.spec = snapshot.spec().machine();
+        this.impl = snapshot.implOrSpec().machine();
+    }
 
-    /**
-     * The attributes of each object in the state of one side, which is the specification or the implementation. All
-     * states of the same machine size have the same keys, in the same order.
-     */
-    static Map<TimelineKind.Key, List<String>> describeObjects(RecordedRun.Side side) {
-        ObjectDescriptions descriptions = new ObjectDescriptions();
+    /** The objects of one side. All states of the same machine size have the same keys, in the same order. */
+    static Map<TimelineKind.Key, List<String>> describeObjects(
+            RecordedRun.StepSnapshot snapshot, RecordedRun.Side side) {
+        ObjectDescriptions descriptions = new ObjectDescriptions(snapshot);
         Machine m = side.machine();
         m.bounds().mmIds().forEach(mm -> descriptions.addProcess(m, mm));
         m.pages().forEach((pfn, page) -> descriptions.addPage(m, pfn, page));
         descriptions.addSlots(m);
+        m.bounds().slotIds().forEach(slot -> descriptions.addSavedTags(m, slot));
         descriptions.addSharedFile(m);
         descriptions.addSwapDevices(m);
-        descriptions.addTagStorage(side.accounting());
+        descriptions.addTagStorage(m, side.accounting());
         return descriptions.attributesByObject;
+    }
+
+    /** The ghost state: what must be read back at each address and file offset. */
+    static Map<TimelineKind.Key, String> describeExpected(Machine m) {
+        Map<TimelineKind.Key, String> expected = new LinkedHashMap<>();
+        for (MmId id : m.bounds().mmIds()) {
+            Mm mm = m.mms().get(id);
+            for (Va va : m.bounds().vaIds()) {
+                Content stored = mm == null ? null : mm.ghost().get(va);
+                expected.put(TimelineKind.EXPECTED.key(id + " " + va, va), storedText(stored));
+            }
+        }
+        m.file()
+                .ghost()
+                .forEach((offset, stored) -> expected.put(TimelineKind.EXPECTED.of(offset), storedText(stored)));
+        return expected;
     }
 
     /**
      * Describes each refcount, mapcount and swap count as an object of its own. The counts follow from the rest of the
      * state, so reports show them only if the two sides disagree.
      */
-    static Map<TimelineKind.Key, List<String>> describeCounters(RecordedRun.Side side) {
-        ObjectDescriptions descriptions = new ObjectDescriptions();
+    static Map<TimelineKind.Key, List<String>> describeCounters(
+            RecordedRun.StepSnapshot snapshot, RecordedRun.Side side) {
+        ObjectDescriptions descriptions = new ObjectDescriptions(snapshot);
         Accounting accounting = side.accounting();
         accounting.references().forEach((pfn, count) -> descriptions.addCounter(pfn, "refcount", count));
         accounting.mappings().forEach((pfn, count) -> descriptions.addCounter(pfn, "mapcount", count));
@@ -91,36 +115,43 @@ final class ObjectDescriptions {
     private void addProcess(Machine m, MmId id) {
         Mm mm = m.mms().get(id);
         put(TimelineKind.MM.key(id.symbol()), mm == null ? "does not exist" : "exists");
-        put(TimelineKind.CALL.key(id + " call"), mm == null ? "none" : ValueText.text(mm.call()));
+        put(TimelineKind.call(id), mm == null ? "none" : ValueText.text(mm.call()));
         for (Va va : m.bounds().vaIds()) {
-            TimelineKind.Key address = TimelineKind.PTE.key(id + " " + va, va);
+            TimelineKind.Key address = TimelineKind.address(id, va);
+            String cont = real.hasPteCont(id, va) ? PTE_CONT : "no " + PTE_CONT;
             if (mm == null) {
                 // A process that does not exist has no VMA, no PTE and no pin.
-                put(address, vmaText(null), pteText(null), pinText(null));
+                put(address, vmaText(null), pteText(null), cont, pinText(null));
             } else {
                 boolean isPmdMapped = mm.leafOf(va) != null;
                 String pte = pteText(mm.ptes().get(va)) + (isPmdMapped ? " PMD-mapped" : "");
-                put(address, vmaText(mm.vmas().get(va)), pte, pinText(mm.pins().get(va)));
+                put(
+                        address,
+                        vmaText(mm.vmas().get(va)),
+                        pte,
+                        cont,
+                        pinText(mm.pins().get(va)));
             }
         }
     }
 
-    /**
-     * Adds a page frame. A folio is recorded at its head page. For a tail page or a free frame the folio is null, and
-     * its flags read as unset.
-     */
+    /** Adds a page frame, with the flags of its folio. */
     private void addPage(Machine m, Pfn pfn, Page page) {
-        Folio folio = m.folios().get(pfn);
-        SlotId slot = folio == null ? null : folio.slot();
+        Pfn head = m.free(pfn) ? pfn : m.head(pfn);
+        Folio folio = m.folios().get(head);
+        int index = pfn.index() - head.index();
+        SlotId firstSlot = folio == null ? null : folio.slot();
+        boolean sidesAgree = spec.page(pfn).equals(impl.page(pfn));
         put(
-                TimelineKind.PAGE.key(pfn.symbol(), pfn),
+                TimelineKind.PAGE.of(pfn),
                 allocationText(m, pfn),
                 page.exclusive() ? "exclusive" : "not exclusive",
-                "data " + Integer.toHexString(page.data()),
-                tagsText(page),
-                slot == null ? "not in swap cache" : "in swap cache at " + slot,
+                folio == null ? "no data" : dataText(page.data()),
+                tagsText(sidesAgree ? real.pages().at(pfn) : page),
+                page.reserved() ? "tag storage reserved" : "no tag storage reserved",
+                firstSlot == null ? "not in swap cache" : "in swap cache at " + SlotId.of(firstSlot.index() + index),
                 lockText(folio == null ? FolioLock.NONE : folio.lock()),
-                destinationText(folio == null ? null : folio.to()),
+                destinationText(folio == null ? null : folio.to(), index),
                 folio != null && folio.dirty() ? "dirty" : "clean",
                 folio != null && folio.writeback() ? "under writeback" : "not under writeback",
                 folio != null && folio.lazyFree() ? "lazyfree" : "not lazyfree",
@@ -128,18 +159,46 @@ final class ObjectDescriptions {
     }
 
     private void addSlots(Machine m) {
+        List<Folio> cached = m.folios().keys().stream()
+                .map(head -> m.folios().at(head))
+                .filter(Folio::cached)
+                .toList();
         m.slots().forEach((id, slot) -> {
-            // The content is the slot's data and saved tags, in the form of a page.
-            String content = slotContentText(ReportedMachine.content(m, id));
-            put(TimelineKind.SLOT.key(id.symbol(), id), ValueText.text(slot.state()), content);
+            boolean isOutdated = cached.stream().anyMatch(folio -> folio.caches(id) && folio.dirty());
+            boolean sidesAgree = spec.slot(id).data() == impl.slot(id).data();
+            String data;
+            if (slot.state() != SlotState.IN_USE || (isOutdated && sidesAgree)) {
+                data = "no current data";
+            } else {
+                data = dataText(sidesAgree ? real.slotData().getOrDefault(id, slot.data()) : slot.data());
+            }
+            put(TimelineKind.SLOT.of(id), ValueText.text(slot.state()), data);
         });
+    }
+
+    private void addSavedTags(Machine m, SlotId slot) {
+        boolean sidesAgree = Objects.equals(
+                spec.tagStore().saved().get(slot), impl.tagStore().saved().get(slot));
+        Tags compared = m.tagStore().saved().get(slot);
+        String tags = compared == null ? null : RunLengths.ofTags(compared.toString());
+        put(
+                TimelineKind.savedTags(slot),
+                savedTagsText(m, sidesAgree ? real.savedTags().get(slot) : tags));
+    }
+
+    static String savedTagsText(Machine m, @Nullable String tags) {
+        if (tags != null) {
+            return "present, tags " + tags;
+        }
+        // Tags that are kept by address may outlive their swap entry, and no query reaches them then.
+        return m.bounds().profile().save() == Profile.SaveAt.UNMAP ? "none that a swap-in finds" : "none";
     }
 
     /** Adds each page of the model's only shmem file. */
     private void addSharedFile(Machine m) {
         for (Offset offset : m.bounds().offsetIds()) {
             FileEntry entry = m.file().entries().get(offset);
-            put(TimelineKind.OFFSET.key(offset.symbol(), offset), fileEntryText(entry));
+            put(TimelineKind.OFFSET.of(offset), fileEntryText(entry));
         }
     }
 
@@ -152,13 +211,17 @@ final class ObjectDescriptions {
     }
 
     /** Adds each block of dynamic tag storage (RAM that holds either tags or data), and any storage that has leaked. */
-    private void addTagStorage(Accounting accounting) {
-        // The users of a block of tag storage are the pages whose tags it holds.
-        accounting.storageUsers().forEach((block, users) -> {
-            String use = users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page");
-            put(TimelineKind.TAG_BLOCK.key(block + " tag block", block), use);
-        });
+    private void addTagStorage(Machine m, Accounting accounting) {
+        // The two sides may disagree on where the blocks begin.
+        for (Pfn frame : m.managed() ? m.bounds().pfns() : List.<Pfn>of()) {
+            Integer users = accounting.storageUsers().get(frame);
+            put(TimelineKind.tagBlock(frame), users == null ? "no block begins here" : usersText(users));
+        }
         put(TimelineKind.LEAKED_TAGS.key("leaked tag storage"), ValueText.text(accounting.leakedTags()));
+    }
+
+    private static String usersText(int users) {
+        return users == 0 ? "no page uses it" : "used by " + Phrases.count(users, "page");
     }
 
     private static String vmaText(@Nullable Vma vma) {
@@ -168,7 +231,7 @@ final class ObjectDescriptions {
         // Only a VMA of the shared file has an offset.
         String offsetText = vma.offset() == null ? "" : " of " + vma.offset();
         return "VMA " + ValueText.text(vma.prot()) + (vma.mte() ? " mte" : "") + (vma.locked() ? " locked" : "")
-                + offsetText;
+                + (vma.dontCopy() ? " dontfork" : "") + (vma.wipeOnFork() ? " wipeonfork" : "") + offsetText;
     }
 
     private static String fileEntryText(@Nullable FileEntry entry) {
@@ -190,13 +253,15 @@ final class ObjectDescriptions {
         return switch (pte) {
             case Pte.Present present -> {
                 String flags = (present.tagged() ? " tagged" : "") + (present.dirty() ? " dirty" : "");
-                yield "-> " + present.page() + " " + ValueText.text(present.prot()) + flags + ageText(present.age());
+                yield "PTE -> " + present.page() + " " + ValueText.text(present.prot()) + flags + ageText(present.age())
+                        + (present.waits() ? " waiting for tag storage" : "");
             }
-            case Pte.Zero zero -> "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
+            case Pte.Zero zero ->
+                "PTE -> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
             case Pte.Migration migration ->
-                "-> " + migration.page() + " migrating" + migrationAccessText(migration)
+                "PTE -> " + migration.page() + " migrating" + migrationAccessText(migration)
                         + (migration.dirty() ? " dirty" : "");
-            case Pte.Swap swapped -> "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");
+            case Pte.Swap swapped -> "PTE -> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");
             case null -> "no PTE";
         };
     }
@@ -221,8 +286,11 @@ final class ObjectDescriptions {
         if (m.free(pfn)) {
             return "free";
         }
-        boolean isHeadPage = m.folios().has(pfn);
-        return isHeadPage ? "allocated" : "in folio " + m.head(pfn);
+        Folio folio = m.folios().get(pfn);
+        if (folio == null) {
+            return "in folio " + m.head(pfn);
+        }
+        return folio.large() ? "head of a folio of " + folio.pages() + " pages" : "allocated";
     }
 
     private static String lockText(FolioLock lock) {
@@ -237,26 +305,34 @@ final class ObjectDescriptions {
         };
     }
 
-    /** How far the migration of a folio has come. */
-    private static String destinationText(@Nullable Destination to) {
+    /** How far the migration of the page with this index in its folio has come. */
+    private static String destinationText(@Nullable Destination to, int index) {
         if (to == null) {
             return "no destination";
         }
         if (to.empty()) {
             // The destination is allocated, but nothing was copied yet.
-            return "to be copied to " + to.page();
+            return "to be copied to " + to.page().plus(index);
         }
         // The data has been copied. moved() says whether the destination has also replaced the source already.
-        return (to.moved() ? "moved to " : "copied to ") + to.page();
+        return (to.moved() ? "moved to " : "copied to ") + to.page().plus(index);
     }
 
-    private static String slotContentText(Page saved) {
-        boolean isEmpty = saved.data() == 0 && !saved.tagged();
-        return isEmpty ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tagsText(saved);
+    private static String storedText(@Nullable Content stored) {
+        if (stored == null || stored.isZero()) {
+            return "none";
+        }
+        return dataText(stored.data()) + ", tags "
+                + RunLengths.ofTags(stored.tags().toString())
+                + (stored.discardable() ? ", or zeros after MADV_FREE" : "");
+    }
+
+    static String dataText(int data) {
+        return "data " + Integer.toHexString(data);
     }
 
     /** The tags of a page, with runs of equal tags abbreviated. */
-    private static String tagsText(Page page) {
+    static String tagsText(Page page) {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";
             case LOCKED -> "tags being written";

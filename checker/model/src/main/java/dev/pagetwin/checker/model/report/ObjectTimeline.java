@@ -16,6 +16,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param changes its changes in step order; at least one
  */
 public record ObjectTimeline(TimelineKind kind, String name, List<String> symbols, List<Change> changes) {
+    /** Whether this is the timeline of the object of this kind and name. */
+    public boolean isOf(TimelineKind otherKind, String otherName) {
+        return kind == otherKind && name.equals(otherName);
+    }
+
     /** Whether the implementation ever differs from the specification. */
     boolean sidesEverDiffer() {
         return changes.stream()

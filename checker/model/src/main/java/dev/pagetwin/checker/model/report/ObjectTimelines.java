@@ -7,7 +7,6 @@ import dev.pagetwin.checker.model.report.ObjectTimeline.Change;
 import dev.pagetwin.checker.model.report.RecordedRun.Side;
 import dev.pagetwin.checker.model.report.RecordedRun.StepSnapshot;
 import dev.pagetwin.checker.model.report.TimelineKind.Key;
-import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -38,12 +37,24 @@ public final class ObjectTimelines {
     public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
         List<ObjectTimeline> timelines = new ArrayList<>();
         timelines.addAll(findChanges(recording, ObjectTimelines::commonObjects).timelines());
-        timelines.addAll(findChanges(recording, ObjectTimelines::savedTags).timelines());
         timelines.addAll(findChanges(recording, ObjectTimelines::contpteBlocks).timelines());
         timelines.addAll(ContpteTimelines.flushTimeline(recording));
         // A count, such as a refcount, follows from the rest of the state. It is of interest only if it goes wrong.
         timelines.addAll(findChanges(recording, ObjectTimelines::counters).timelinesWhereSidesDiffer());
         return List.copyOf(timelines);
+    }
+
+    /** The timelines of the ghost state. */
+    public static List<ObjectTimeline> ofExpectedContent(RecordedRun recording) {
+        return findChanges(recording, ObjectTimelines::expectedContent).timelines();
+    }
+
+    /** The attributes of every object after a step, whether or not it has changed. */
+    static Map<Key, List<Attribute>> stateAfter(StepSnapshot snapshot) {
+        Map<Key, List<Attribute>> state = new LinkedHashMap<>(commonObjects(snapshot).byObject);
+        state.putAll(contpteBlocks(snapshot).byObject);
+        state.putAll(counters(snapshot).byObject);
+        return state;
     }
 
     /** Describes some kinds of object after each step, and compares each description with the previous one. */
@@ -58,25 +69,17 @@ public final class ObjectTimelines {
 
     /** The objects that specification and implementation both have, such as PTEs, pages and swap slots. */
     private static Descriptions commonObjects(StepSnapshot snapshot) {
-        return Descriptions.ofBothSides(snapshot, ObjectDescriptions::describeObjects);
+        return Descriptions.ofBothSides(snapshot, side -> ObjectDescriptions.describeObjects(snapshot, side));
     }
 
     private static Descriptions counters(StepSnapshot snapshot) {
-        return Descriptions.ofBothSides(snapshot, ObjectDescriptions::describeCounters);
+        return Descriptions.ofBothSides(snapshot, side -> ObjectDescriptions.describeCounters(snapshot, side));
     }
 
-    /** The tags that the implementation has saved for each swap slot. They are shown, but not compared. */
-    private static Descriptions savedTags(StepSnapshot snapshot) {
-        Descriptions buffers = new Descriptions();
-        List<String> savedTags = snapshot.implOnly().savedTags();
-        for (int slot = 0; slot < savedTags.size(); slot++) {
-            SlotId id = snapshot.spec().machine().bounds().slotIds().get(slot);
-            String tags = savedTags.get(slot);
-            buffers.addUncompared(
-                    TimelineKind.SAVED_TAGS.key(id + " tag buffer", id),
-                    tags.isEmpty() ? "none" : "present, tags " + tags);
-        }
-        return buffers;
+    private static Descriptions expectedContent(StepSnapshot snapshot) {
+        Descriptions expected = new Descriptions();
+        ObjectDescriptions.describeExpected(snapshot.spec().machine()).forEach(expected::addUncompared);
+        return expected;
     }
 
     private static Descriptions contpteBlocks(StepSnapshot snapshot) {
@@ -185,7 +188,7 @@ public final class ObjectTimelines {
             byObject.put(object, attributes);
         }
 
-        /** Adds an object that only the implementation has, with a single attribute. */
+        /** Adds an object that only one side has, with a single attribute. */
         void addUncompared(Key object, String text) {
             byObject.put(object, List.of(new Attribute(text, /* impl= */ null)));
         }

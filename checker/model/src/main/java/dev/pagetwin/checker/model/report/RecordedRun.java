@@ -7,10 +7,7 @@ import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.state.HiddenState;
-import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -55,18 +52,14 @@ public record RecordedRun(
      * @param events the hardware events of the step, such as PTE writes and TLB flushes
      */
     public record StepSnapshot(
-            int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
+            int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {
+        Side implOrSpec() {
+            return impl == null ? spec : impl;
+        }
+    }
 
     /** The state of one side, specification or implementation, with its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}
-
-    /**
-     * The state that only the implementation has.
-     *
-     * @param savedTags for each swap slot, its saved tags as text, or "" if it has none
-     * @param rawPtes the bits of each non-empty PTE, by process and virtual page, such as "A v0"
-     */
-    public record ImplOnlyState(List<String> savedTags, Map<String, Long> rawPtes) {}
 
     /** Replays the counterexample on the design, and records as much as a report shows. */
     public static RecordedRun of(Counterexample cex, Design design) {
@@ -159,31 +152,8 @@ public record RecordedRun(
             // This saves much memory, because successive states of the specification share their unchanged parts.
             impl = spec;
         }
-        ImplOnlyState implOnly = captureImplOnlyState(tracedTwin, specMachine);
+        ImplOnlyState implOnly = ImplOnlyState.read(tracedTwin, impl == null ? specMachine : impl.machine());
         return new StepSnapshot(
                 step, spec, impl, implOnly, twin.implementation().events());
-    }
-
-    private static ImplOnlyState captureImplOnlyState(TracedTwin tracedTwin, Machine specMachine) {
-        Implementation implementation = tracedTwin.twin().implementation();
-        List<String> savedTags =
-                tracedTwin.getOrNullIfThrown(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
-        Map<String, Long> rawPtes = tracedTwin.getOrNullIfThrown(() -> implementation.rawPtesByAddress(specMachine));
-        return new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
-    }
-
-    /** The saved tags of each swap slot as text: a hexadecimal digit for each tag, with repetitions abbreviated. */
-    private static List<String> savedTags(HiddenState hiddenState, Bounds bounds) {
-        List<String> savedTags = new ArrayList<>();
-        for (int slot = 0; slot < bounds.slots(); slot++) {
-            StringBuilder digits = new StringBuilder();
-            if (hiddenState.hasSavedTags(slot)) {
-                for (int granule = 0; granule < bounds.granules(); granule++) {
-                    digits.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
-                }
-            }
-            savedTags.add(RunLengths.ofTags(digits.toString()));
-        }
-        return List.copyOf(savedTags);
     }
 }

@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -8,17 +12,19 @@ import java.util.stream.Stream;
 public enum TimelineKind {
     MM("process"),
     CALL("in progress"),
-    PTE("PTE"),
+    ADDRESS("address"),
     PAGE("page frame"),
     SLOT("swap slot"),
-    SAVED_TAGS("saved tags"),
+    SAVED_TAGS("in the tag store"),
     TAG_BLOCK("tag block"),
     CONTPTE("block"),
     TLB("flushes"),
     OFFSET("page of the shared file"),
     DEVICE("swap device"),
     LEAKED_TAGS("leaked tag storage"),
-    COUNTER("counter");
+    COUNTER("counter"),
+    /** Ghost state: what was stored at an address or a file offset. Only the specification remembers it. */
+    EXPECTED("");
 
     /** Identifies one object. The components are those of its {@link ObjectTimeline}. */
     record Key(TimelineKind kind, String name, List<String> symbols) {}
@@ -37,6 +43,27 @@ public enum TimelineKind {
     /** The key of an object of this type, whose name has these ids. */
     Key key(String name, Id... ids) {
         return new Key(this, name, Stream.of(ids).map(Id::symbol).toList());
+    }
+
+    static Key address(MmId mm, Va va) {
+        return ADDRESS.key(mm + " " + va, va);
+    }
+
+    static Key call(MmId mm) {
+        return CALL.key(mm + " call");
+    }
+
+    static Key savedTags(SlotId slot) {
+        return SAVED_TAGS.key(slot + " tag buffer", slot);
+    }
+
+    static Key tagBlock(Pfn block) {
+        return TAG_BLOCK.key(block + " tag block", block);
+    }
+
+    /** The key of an object of this type that is named after its id. */
+    Key of(Id id) {
+        return key(id.symbol(), id);
     }
 
     /** Whether one timeline of this type covers many pages. */

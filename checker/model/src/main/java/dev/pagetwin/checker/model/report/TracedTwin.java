@@ -17,6 +17,7 @@ import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
@@ -43,11 +44,14 @@ final class TracedTwin {
     /** The sizes of the machine. */
     private final Geometry geometry;
 
+    private final KernelView view;
+
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         // Only a design that a user wrote has a tracer.
         CallTracer tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
+        view = kernel.view();
         twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
         checkedRun = new LiveRun(twin);
         log = tracer == null
@@ -57,6 +61,10 @@ final class TracedTwin {
 
     Twin twin() {
         return twin;
+    }
+
+    KernelView view() {
+        return view;
     }
 
     /** The failure of the last checked step, or null. */

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.report.CexFacts;
 import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.FailureMarks;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.SourceExcerpts.Piece;
@@ -56,6 +57,9 @@ public final class CexPage {
     /** The template's values, by name. */
     private final Map<String, Object> values = new HashMap<>();
 
+    /** Null if the run passes. */
+    private @Nullable FailureMarks marks;
+
     private CexPage(RecordedRun recording, @Nullable Design design) {
         this.recording = recording;
         this.design = design;
@@ -71,7 +75,9 @@ public final class CexPage {
      */
     public static CexPage ofFailure(Counterexample cex, RecordedRun recording, @Nullable Design design, String replay) {
         CexPage page = new CexPage(recording, design);
-        page.addVerdict(cex, replay);
+        FailureMarks marks = FailureMarks.of(cex, recording);
+        page.marks = marks;
+        page.addVerdict(cex, marks, replay);
         page.stepList.addStepsOfFailure(cex);
         page.addBackground(cex);
         if (design == null) {
@@ -126,7 +132,7 @@ public final class CexPage {
         values.put("excerpts", sources.readExcerpts());
         boolean recordsHookCalls = design != null && design.probe().tracesCalls();
         values.put("hasHooks", recordsHookCalls);
-        values.put("data", Templates.jsonForScript(StateData.of(recording)));
+        values.put("data", Templates.jsonForScript(StateData.of(recording, marks)));
         return Templates.page(CexPage.class, "cex", values, "cex.js", "cex.css");
     }
 
@@ -134,7 +140,7 @@ public final class CexPage {
      * Adds the top of the page: what has failed, how to replay it, which of the checked rules (properties) are broken,
      * and the first differences.
      */
-    private void addVerdict(Counterexample cex, String replay) {
+    private void addVerdict(Counterexample cex, FailureMarks marks, String replay) {
         Divergence failure = cex.divergence();
         values.put("failure", true);
         values.put("title", FailureSentence.of(cex));
@@ -146,15 +152,25 @@ public final class CexPage {
                 failure.broken().stream()
                         .map(rule -> Map.entry(rule, sentenceByRule.getOrDefault(rule, "")))
                         .toList());
-        List<Difference> differences = CexFacts.differencesToList(failure);
-        values.put(
-                "differences",
-                differences.stream()
-                        .limit(DIFFERENCES_SHOWN)
-                        .map(Difference::brief)
-                        .toList());
+        List<Difference> differences = foundAndExpected(failure, marks);
+        values.put("differences", differences.stream().limit(DIFFERENCES_SHOWN).toList());
         int more = differences.size() - DIFFERENCES_SHOWN;
         values.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
+    }
+
+    /** What the box of the failing step lists beside a wrong result. */
+    private static List<Difference> foundAndExpected(Divergence failure, FailureMarks marks) {
+        List<Difference> differences = new ArrayList<>();
+        if (failure.throwSite() != null) {
+            differences.add(failure.differences().getFirst());
+        }
+        differences.addAll(marks.atBrokenRules());
+        differences.addAll(CexFacts.differencesToList(failure));
+        if (differences.isEmpty() && failure.differences().isEmpty()) {
+            // No more is known of a design's own invariant, or of a run that was not replayed.
+            failure.broken().forEach(rule -> differences.add(new Difference(rule, "true", "false")));
+        }
+        return differences;
     }
 
     /** A warning if the states on the page do not show the recorded failure; otherwise empty. */

@@ -42,6 +42,10 @@ final class CexPageSteps {
 
         final List<HookRow> hooks;
         String result = "";
+
+        /** The specification's result, if the step has returned another. */
+        String expectedResult = "";
+
         String remark = "";
         String headingAbove = "";
 
@@ -89,7 +93,9 @@ final class CexPageSteps {
         String expected = step.result().text();
         String found = failure.implResult(expected);
         // The two results are equal if the step has failed only because the states differ.
-        listed.result = found.equals(expected) ? resultText(step.result()) : found + ", expected " + expected;
+        boolean isWrong = !found.equals(expected);
+        listed.result = isWrong ? found : resultText(step.result());
+        listed.expectedResult = isWrong ? expected : "";
     }
 
     /** The page shows no result for a step that has simply succeeded. */
@@ -185,6 +191,7 @@ final class CexPageSteps {
         values.put("phrase", OpText.phrase(step.op));
         values.put("function", Ops.kindOf(step.op).kernelFunction());
         values.put("result", step.result);
+        values.put("expectedResult", step.expectedResult);
         values.put("remark", step.remark);
         values.put("heading", step.headingAbove);
         values.put("fails", step.fails);

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report.html;
 
+import dev.pagetwin.checker.model.report.FailureMarks;
 import dev.pagetwin.checker.model.report.ObjectTimeline;
 import dev.pagetwin.checker.model.report.ObjectTimelines;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The states of a run, for its HTML report. This record is embedded in the page as JSON. From that JSON, the script
@@ -26,21 +28,39 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
     /** The most objects on the page. Without a limit, a step such as a fork of 1,024 pages would add megabytes. */
     private static final int MAX_OBJECTS = 200;
 
+    private static final int MAX_EXPECTED = 50;
+
     /**
      * The history of one object. An object has several attributes, such as a page's tags. If specification and
      * implementation agree on an attribute, its value is a string. Otherwise its value is a list of two strings: first
      * the specification's, then the implementation's.
      *
      * @param isEvent whether a value lasts only for its step, as a TLB flush does
-     * @param isSuspect whether the failure is about this object
+     * @param isExpected whether this is ghost state
+     * @param isMarked whether the failure, which is in the last step, concerns this object
+     * @param isSuspect whether the object shares a page, address or slot with the failure
      * @param values maps a step number to the values of all attributes after that step. It has an entry for the first
-     *     recorded state, and for each step that changes the object
+     *     recorded state, and for each step that changes the object. The failing step may add attributes
      */
-    record Timeline(String name, String kind, boolean isEvent, boolean isSuspect, Map<Integer, List<Object>> values) {}
+    record Timeline(
+            String name,
+            String kind,
+            boolean isEvent,
+            boolean isExpected,
+            boolean isMarked,
+            boolean isSuspect,
+            Map<Integer, List<Object>> values) {}
 
-    static StateData of(RecordedRun recording) {
-        List<ObjectTimeline> changed = ObjectTimelines.ofChangedObjects(recording);
-        List<ObjectTimeline> shown = ObjectTimelines.mostRelevant(changed, recording.focus(), MAX_OBJECTS);
+    static StateData of(RecordedRun recording, @Nullable FailureMarks marks) {
+        List<ObjectTimeline> changed = new ArrayList<>(ObjectTimelines.ofChangedObjects(recording));
+        List<ObjectTimeline> marked = marks == null
+                ? List.of()
+                : marks.timelines(changed).stream().limit(MAX_OBJECTS).toList();
+        changed.removeIf(object -> marked.stream().anyMatch(mark -> mark.isOf(object.kind(), object.name())));
+        List<ObjectTimeline> shown = new ArrayList<>(marked);
+        shown.addAll(ObjectTimelines.mostRelevant(changed, recording.focus(), MAX_OBJECTS - marked.size()));
+        shown.addAll(ObjectTimelines.mostRelevant(
+                ObjectTimelines.ofExpectedContent(recording), recording.focus(), MAX_EXPECTED));
         Set<ObjectTimeline> kept = new HashSet<>(shown);
         Map<Integer, Integer> leftOut = new TreeMap<>();
         for (ObjectTimeline object : changed) {
@@ -52,16 +72,17 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
         // come last. In both comparisons, false sorts before true.
         Comparator<ObjectTimeline> displayOrder = Comparator.comparing(
                         (ObjectTimeline object) -> !object.kind().isSummary())
-                .thenComparing(object -> object.kind() == TimelineKind.CALL);
+                .thenComparing(object -> object.kind() == TimelineKind.CALL)
+                .thenComparing(ObjectTimeline::kind);
         List<Timeline> timelines = shown.stream()
                 .sorted(displayOrder)
-                .map(object -> timeline(object, recording))
+                .map(object -> timeline(object, marked.contains(object), recording))
                 .toList();
         boolean isReadable = recording.snapshotAfter(recording.lastStep()).impl() != null;
         return new StateData(recording.firstRecordedStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }
 
-    private static Timeline timeline(ObjectTimeline object, RecordedRun recording) {
+    private static Timeline timeline(ObjectTimeline object, boolean isMarked, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
         values.put(
                 recording.firstRecordedStep(),
@@ -71,6 +92,8 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 object.name(),
                 object.kind().words(),
                 /* isEvent= */ object.kind() == TimelineKind.TLB,
+                /* isExpected= */ object.kind() == TimelineKind.EXPECTED,
+                isMarked,
                 /* isSuspect= */ recording.focus().isAbout(object.symbols()),
                 values);
     }

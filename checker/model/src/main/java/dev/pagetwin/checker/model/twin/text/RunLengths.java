@@ -13,9 +13,20 @@ public final class RunLengths {
 
     private RunLengths() {}
 
-    /** Shortens tags that are given as one hexadecimal digit per granule. */
+    /** Sets apart tags that are given as one hexadecimal digit per granule: {@code 7 0}, or {@code 7 0*255}. */
     public static String ofTags(String digits) {
-        return digits.length() <= GRANULES ? digits : encode(digits.length(), digits::charAt);
+        return digits.length() <= GRANULES
+                ? String.join(" ", digits.split(""))
+                : encode(digits.length(), digits::charAt);
+    }
+
+    /** Like {@link #ofTags(String)}, for one tag in each byte. A byte that is no tag is a question mark. */
+    public static String ofTags(byte[] tags) {
+        StringBuilder digits = new StringBuilder();
+        for (byte tag : tags) {
+            digits.append(tag == (tag & 0xf) ? Character.forDigit(tag, 16) : '?');
+        }
+        return ofTags(digits.toString());
     }
 
     /**

@@ -41,7 +41,7 @@ function showRun() {
   // ---- the state before and after the step
 
   /** An attribute that says that something is absent. It is shown only where it changes. */
-  const ABSENT = /^(no |not |none$|unlocked$|clean$|holds no)/;
+  const ABSENT = /^(no |not |none\b|unlocked$|clean$)/;
   const FOLD_FROM = 4;
   const UNCHANGED_SHOWN = 8;
   const differs = Array.isArray;
@@ -54,8 +54,9 @@ function showRun() {
   }
 
   function value(attribute, tag) {
+    if (attribute === undefined) return make("td", "");
     if (!differs(attribute)) return make("td", "", make(tag, "", attribute));
-    return make("td", "", make("mark", "", attribute[1]), make("span", "spec", "spec: " + attribute[0]));
+    return make("td", "", make("mark", "", attribute[1]), make("span", "spec", "expected: " + attribute[0]));
   }
 
   const across = (colSpan, content) => make("tr", "", Object.assign(make("td", "", content), {colSpan}));
@@ -69,11 +70,10 @@ function showRun() {
       else if (!ABSENT.test(attribute)) constant.push(attribute);
     });
     if (constant.length > 0) rows.push(across(2, (rows.length > 0 ? "still " : "") + constant.join(", ")));
+    if (rows.length === 0) rows.push(across(2, after[0] ?? ""));
     const kind = object.name.includes(object.kind) ? "" : object.kind;
     rows[0].prepend(Object.assign(make("th", "", object.name, " ", make("span", "kind", kind)), {scope: "rowgroup", rowSpan: rows.length}));
-    const element = make("tbody", same(before, after) ? "" : "changed", ...rows);
-    element.classList.toggle("differs", after.some(differs));
-    return element;
+    return make("tbody", same(before, after) ? "" : "changed", ...rows);
   }
 
   /** A line that a click replaces by the given groups. */
@@ -100,10 +100,10 @@ function showRun() {
       : [first, fold(`${others.length} more like it, ${nameOf(others[0])} to ${nameOf(others.at(-1))}`, others)]);
   }
 
-  function table(headings, groups) {
+  function table(className, headings, groups) {
     const cells = headings.map(heading => Object.assign(make("th", "", heading), {scope: "col"}));
     cells.at(-1).colSpan = 4 - cells.length;
-    return make("table", "", make("thead", "", make("tr", "", ...cells)), ...groups);
+    return make("table", className, make("thead", "", make("tr", "", ...cells)), ...groups);
   }
 
   function stateOf(step) {
@@ -116,25 +116,33 @@ function showRun() {
     const changed = [];
     const suspects = [];
     const others = [];
+    const expected = [];
     for (const object of data.objects) {
       const after = valueAfter(object, step);
       const before = valueAfter(object, object.isEvent ? data.from : step - 1);
       const isUnused = after.every(attribute => ABSENT.test(attribute)) || ["free", "hole", "does not exist"].includes(after[0]);
-      if (after.some(differs)) wrong.push(group(object, before, after));
+      if (object.isExpected) {
+        if (!isUnused) expected.push(group(object, after, after));
+      } else if (after.some(differs) || (object.isMarked && step === data.to)) wrong.push(group(object, before, after));
       else if (!same(before, after)) changed.push(group(object, before, after));
       else if (!isUnused) (object.isSuspect ? suspects : others).push(group(object, before, after));
     }
     const parts = [];
-    if (wrong.length + changed.length > 0) {
-      parts.push(table(["Changed", "before", "after"], [...withoutRepeats(wrong), ...withoutRepeats(changed)]));
-    } else if (!data.leftOut[step]) {
+    wrong.forEach(element => element.classList.add("differs"));
+    if (wrong.length > 0) parts.push(table("failure", ["In the failure", "before", "after"], withoutRepeats(wrong)));
+    if (changed.length > 0) {
+      parts.push(table("changes", ["Changed", "before", "after"], withoutRepeats(changed)));
+    } else if (wrong.length === 0 && !data.leftOut[step]) {
       parts.push(make("h3", "", "Changed"), note("No PTE, page or slot."));
     }
     if (data.leftOut[step]) parts.push(note(`Left out: ${data.leftOut[step]} more that changed.`));
     if (step === data.to && !data.isReadable) parts.push(note("The design's state cannot be read after this step. This is the specification's."));
+    if (expected.length > 0) {
+      parts.push(table("expected", ["Expected", "what was stored, and must be read back"], withoutRepeats(expected)));
+    }
     const rest = withoutRepeats(others);
     const unchanged = [...withoutRepeats(suspects), ...rest.length > UNCHANGED_SHOWN ? [fold(`${others.length} objects that the failure does not name`, rest)] : rest];
-    if (unchanged.length > 0) parts.push(table(["Unchanged", "value"], unchanged));
+    if (unchanged.length > 0) parts.push(table("unchanged", ["Unchanged", "value"], unchanged));
     return parts;
   }
 
