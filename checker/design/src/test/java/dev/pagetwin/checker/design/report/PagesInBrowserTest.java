@@ -93,14 +93,12 @@ class PagesInBrowserTest {
     void theFirstScreenHasTheVerdictTheFailingStepAndTheWrongLine(WrongDesign wrong, @TempDir Path project)
             throws Exception {
         String page = wrong.page(wrong.compile(project));
-        // The long run breaks the design's own invariant. No write is evidence of that, so the failing hook is shown.
-        String markedLine = wrong == WrongDesign.LONG_RUN ? ".excerpt .shown" : ".excerpt .evidence";
         for (int width : List.of(1280, 700)) {
             browser.size(width, HEIGHT);
             String address = open(wrong.name(), page, "");
             browser.picture(pictures().resolve(wrong.name().toLowerCase(Locale.ROOT) + "-" + width + ".png"));
             assertIsOneScreen(width);
-            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", markedLine)) {
+            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", ".excerpt .evidence")) {
                 assertThat(isInView("document.querySelector('" + part + "')"))
                         .as("%s at %d", part, width)
                         .isTrue();

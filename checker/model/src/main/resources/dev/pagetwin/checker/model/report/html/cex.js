@@ -54,7 +54,6 @@ function showRun() {
   }
 
   function value(attribute, tag) {
-    if (attribute === undefined) return make("td", "");
     if (!differs(attribute)) return make("td", "", make(tag, "", attribute));
     return make("td", "", make("mark", "", attribute[1]), make("span", "spec", "expected: " + attribute[0]));
   }
@@ -66,7 +65,9 @@ function showRun() {
     const rows = [];
     const constant = [];
     after.forEach((attribute, i) => {
-      if (differs(attribute) || !same(attribute, before[i])) rows.push(make("tr", "", value(before[i], "del"), value(attribute, "ins")));
+      // What a monitor has found happened during the step, and so has no value before it.
+      if (i >= before.length) rows.push(make("tr", "", Object.assign(value(attribute, "ins"), {colSpan: 2})));
+      else if (differs(attribute) || !same(attribute, before[i])) rows.push(make("tr", "", value(before[i], "del"), value(attribute, "ins")));
       else if (!ABSENT.test(attribute)) constant.push(attribute);
     });
     if (constant.length > 0) rows.push(across(2, (rows.length > 0 ? "still " : "") + constant.join(", ")));
@@ -162,7 +163,8 @@ function showRun() {
     markLines("shown", [place]);
     // A file that is named without a line opens below its imports.
     const line = lineOf(place) ?? findAll("[data-line]", excerpt).find(other => /^(public |final )*class /.test(other.textContent));
-    if (line) reveal(line, line.parentElement, place === evidence ? moreEvidence.map(lineOf) : []);
+    const related = place === evidence ? [...moreEvidence.map(lineOf), ...findAll(".called", excerpt)] : [];
+    if (line) reveal(line, line.parentElement, related);
   }
 
   // ---- the selection
