@@ -53,12 +53,10 @@ final class ShowCommand extends Command {
     /** @throws BadInput if the file is unreadable or malformed, or an output is not writable */
     @Override
     public Integer call() {
-        // In both branches, the selected design is null if the user has given no --design.
         if (outputs.serves()) {
-            // --serve: run a web server on which the user steps through the file.
             return outputs.serve(
                     this,
-                    designs.loadIfSelected(),
+                    designs,
                     selected -> ServedModelLoader.openFile(file, selected, comparison.of(selected)));
         }
         Path requiredFile = ShowOptions.required(file);

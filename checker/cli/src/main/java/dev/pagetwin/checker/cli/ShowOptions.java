@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.cli.serve.DesignVersions;
+import dev.pagetwin.checker.cli.serve.StepServer;
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -71,14 +75,38 @@ public final class ShowOptions {
     /**
      * Implements {@code --serve}: runs a web server until Ctrl-C, and returns the exit code.
      *
-     * @param selected the implementation that the user has chosen with {@code --design}, or null
-     * @param servedModel is called with {@code selected}, and returns the model and steps to show at first
+     * @param open gets the design that the options select, or null
      */
-    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> servedModel) {
-        command.rejectOptions(/* mode= */ "with --serve", "--html", "--itf", "--json");
+    public int serve(Command command, DesignOptions designs, Function<@Nullable Design, ServedModel> open) {
+        if (!SavedDesign.hasFiles(designs)) {
+            return serve(command, designs.loadIfSelected(), open);
+        }
+        rejectOtherOutputs(command);
+        SavedDesign saved = SavedDesign.watch(designs);
+        return serve(command, open.apply(saved.load()), saved);
+    }
+
+    /** Serves a design that stays as it is. */
+    public int serve(Command command, @Nullable Design selected, Function<@Nullable Design, ServedModel> open) {
+        rejectOtherOutputs(command);
         if (selected == null) {
             command.rejectOptions(/* mode= */ "without --design", "--strict");
         }
-        return StepShow.serve(command, servedModel.apply(selected));
+        ServedModel model = open.apply(selected);
+        return serve(command, model, model::design);
+    }
+
+    private static int serve(Command command, ServedModel model, DesignVersions versions) {
+        try (StepServer server = StepServer.start(model, versions)) {
+            command.stopGracefullyOnSignal();
+            command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
+            command.out().flush();
+            server.serveUntil(command.stop());
+        }
+        return ExitCode.PASS;
+    }
+
+    private static void rejectOtherOutputs(Command command) {
+        command.rejectOptions(/* mode= */ "with --serve", "--html", "--itf", "--json");
     }
 }

@@ -61,20 +61,6 @@ public final class StepShow {
     }
 
     /**
-     * Implements {@code show --serve}: runs the web server with which the user takes steps in a browser, until Ctrl-C.
-     * Returns the exit code.
-     */
-    public static int serve(Command command, ServedModel servedModel) {
-        try (StepServer server = StepServer.start(servedModel)) {
-            command.stopGracefullyOnSignal();
-            command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
-            command.out().flush();
-            server.serveUntil(command.stop());
-        }
-        return ExitCode.PASS;
-    }
-
-    /**
      * Whether the output depends on running the steps on a design. It does not if a counterexample is only printed with
      * {@code --json} or {@code --quiet}, since that output comes straight from the file. The caller should then reject
      * {@code --design}.
@@ -132,7 +118,7 @@ public final class StepShow {
                 }
                 printComment(result.text());
             }
-            case StepFileOutcome.Diverged(Bounds bounds, Run run, boolean _) -> {
+            case StepFileOutcome.Diverged(Bounds bounds, Run run, _, _) -> {
                 Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                                 design, compare, /* bug= */ null, bounds, run)
                         .withSource("hand-written steps");
@@ -152,10 +138,8 @@ public final class StepShow {
                     "--json: the steps of " + fileName
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
-        List<TestResult> tests = FileCheck.withUntestedParts(List.of(agreed.result()), design);
-        Verdict verdict = RunResult.verdictOf(tests);
-        List<TestResult> reasons =
-                tests.stream().filter(test -> test.verdict() == verdict).toList();
+        List<TestResult> reasons = agreed.reasons(design);
+        Verdict verdict = reasons.getFirst().verdict();
         String title = verdict == Verdict.PASS
                 ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
                 : reasons.getFirst().text();

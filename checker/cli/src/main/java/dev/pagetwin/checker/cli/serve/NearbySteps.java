@@ -17,14 +17,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists the steps that act on or near the page of memory that the user has selected in the browser. The list fills the
- * menu of next steps ({@link NextSteps}), and the search for a failure tries it ({@link StepMoves}). A step is one
- * atomic kernel operation with its arguments.
- *
- * <p>The modelled machine has far too many possible steps to offer or to search them all, and most are alike: one free
- * page frame is as good as the next. So this class picks a few values for each kind of argument: the selected address
- * and its neighbours, the frames and swap slots behind them, and some free frames and slots. {@link #list} combines
- * these values into steps.
+ * Lists the steps on or near the selected page, for {@link NextSteps}. A machine has far too many possible steps to
+ * offer, and one free frame is as good as the next, so each argument gets only a few values.
  */
 final class NearbySteps {
     private final SelectedPage page;

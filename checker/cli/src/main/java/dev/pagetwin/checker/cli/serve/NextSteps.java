@@ -60,9 +60,8 @@ final class NextSteps {
         this.stepNumber = stepNumber;
     }
 
-    static NextSteps buildMenu(ChosenRun run, SelectedPage selectedPage) {
-        Moves moves = run.servedModel().moves();
-        NextSteps menu = new NextSteps(selectedPage.machine(), run.ops().size() + 1);
+    static NextSteps buildMenu(Position here, SelectedPage selectedPage, Moves moves) {
+        NextSteps menu = new NextSteps(selectedPage.machine(), here.steps().size() + 1);
         // Create these groups now, so that they come first in the menu.
         menu.getOrAddGroup(StepActors.RECLAIM);
         menu.getOrAddGroup(StepActors.SWAP);
@@ -73,9 +72,7 @@ final class NextSteps {
                 menu.addMove(move, group);
             }
         }
-        for (Op op : new NearbySteps(selectedPage).list()) {
-            menu.addStep(op);
-        }
+        new NearbySteps(selectedPage).list().stream().filter(here.allowed()).forEach(menu::addStep);
         return menu;
     }
 

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Mm;
@@ -12,20 +15,30 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/**
- * The page of memory that the user has selected in the browser's step-by-step view of a run, such as address v0 of
- * process A. If the user types a command and omits the process or the address, this page supplies them.
- *
- * <p>The browser offers next steps, and searches for failures, only at a few addresses near this page: the
- * {@link #nearbyAddresses}.
- *
- * @param machine the current state of the specification
- * @param mm the process of the selected page
- * @param va the virtual address of the selected page
- */
+/** The page of memory near which the live page offers steps. */
 public record SelectedPage(Machine machine, MmId mm, Va va) {
     /** If the machine has at most this many addresses, all of them count as near. */
     private static final int FEW_ADDRESSES = 4;
+
+    /** The page with this name, such as {@code A v0}. If there is none, the page that a step has used last. */
+    static SelectedPage namedOrLastUsed(String name, Machine machine, List<Op> steps) {
+        return allPages(machine).stream()
+                .filter(page -> page.name().equals(name))
+                .findFirst()
+                .orElseGet(() -> lastUsed(machine, steps));
+    }
+
+    private static SelectedPage lastUsed(Machine machine, List<Op> steps) {
+        for (Op op : steps.reversed()) {
+            List<OpKind.Arg> args = Ops.kindOf(op).args();
+            if (args.size() > 1
+                    && args.get(0).of(op) instanceof MmId owner
+                    && args.get(1).of(op) instanceof Va address) {
+                return new SelectedPage(machine, owner, address);
+            }
+        }
+        return new SelectedPage(machine, MmId.of(0), Va.of(0));
+    }
 
     /** Every page that can be selected: each address of each process. */
     static List<SelectedPage> allPages(Machine machine) {
@@ -36,7 +49,7 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
         return pages;
     }
 
-    String name() {
+    public String name() {
         return mm + " " + va;
     }
 
@@ -126,7 +139,7 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
     }
 
     /** The same page in a later state. */
-    SelectedPage inState(Machine later) {
+    public SelectedPage inState(Machine later) {
         return new SelectedPage(later, mm, va);
     }
 }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.spec.Bounds;
@@ -9,22 +12,9 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
-/**
- * Chooses the size of the machine that {@code show --serve} models, for {@link ServedModel}. The machine must be small
- * enough to read in a browser, and still leave the user room for further steps.
- */
+/** Sizes a machine that is small enough to read in a browser, and has room for further steps. */
 final class ServedMachineSizes {
-    /**
-     * The machine that is used when the user opens no file. It has:
-     * <ul>
-     *   <li>3 processes ({@code mms}) with 12 virtual pages ({@code vas}) each;
-     *   <li>24 page frames ({@code pages}) and 8 swap slots;
-     *   <li>2 memory tags in each page ({@code granules});
-     *   <li>16 possible values for a tag, and 16 for a page's data;
-     *   <li>the default swap configuration ({@code Profile});
-     *   <li>folios of up to 4 pages (order 2), and a shmem file of 2 pages ({@code offsets}).
-     * </ul>
-     */
+    /** The machine of a page that starts without a file. */
     private static final Bounds DEFAULT_MACHINE = new Bounds(
                     /* mms= */ 3,
                     /* vas= */ 12,
@@ -62,6 +52,15 @@ final class ServedMachineSizes {
         Bounds withContpte = basic.withCont(CONTPTE_BLOCK);
         boolean supportsContpte = design.skipReason(withContpte) == null;
         return supportsContpte ? withContpte : basic;
+    }
+
+    /** Returns {@code larger} if the design and the page support it, and the steps run there as they did. */
+    static Bounds largerIfSameRun(Bounds bounds, Bounds larger, Design design, Compare compare, List<Op> steps) {
+        boolean suits = !larger.equals(bounds)
+                && design.skipReason(larger) == null
+                && steps.size() < ServedModel.maxSteps(larger)
+                && Run.of(larger, design, compare, steps).equals(Run.of(bounds, design, compare, steps));
+        return suits ? larger : bounds;
     }
 
     /**

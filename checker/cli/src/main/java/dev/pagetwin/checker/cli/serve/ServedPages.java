@@ -1,85 +1,185 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.checker.cli.serve.PageRun.Headline;
+import dev.pagetwin.checker.cli.serve.PageRun.MarkedLine;
 import dev.pagetwin.checker.common.report.Templates;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.script.steps.FinishKeyword;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Renders the HTML of {@code show --serve}, with which the user runs the model step by step in a browser. There are two
- * pieces: the main web page, which shows the run so far, and a fragment of that web page, which offers the next steps.
- */
+/** Renders the live page: the HTML report, with the step file in place of its list of steps. */
 final class ServedPages {
-    /** An entry in the menu from which the user selects a page of memory, such as "A v0". */
-    private record PageChoice(String name, boolean chosen) {}
+    private static final String PRESET = "by-hand";
+
+    /** A step that has no line of its own, such as one of {@code finish}. */
+    private record Substep(int step, String text, boolean fails) {}
 
     /**
-     * A warning that the run passes so far, but fails if a cleanup is appended. The cleanup is the steps that read
-     * every page of memory back and then free it.
-     *
-     * @param step the number of the step that fails
-     * @param address the URL of the run with the cleanup
+     * @param step the number of steps after this line
+     * @param result empty if it is {@code ok}, or the line has it already
      */
-    private record FailingCleanup(int step, String address) {}
+    private record Row(
+            int number,
+            String text,
+            int step,
+            boolean takesStep,
+            String result,
+            boolean isUnreached,
+            String badge,
+            List<String> reasons,
+            List<Substep> substeps) {}
+
+    private record PageChoice(String name, boolean chosen) {}
 
     private ServedPages() {}
 
-    /**
-     * The main web page: the report of the run, with the controls that extend the run.
-     *
-     * @param error what is wrong with the request's URL, such as an invalid step; empty if the URL is valid
-     */
-    static String mainPage(ChosenRun run, String error) {
-        String controls =
-                Templates.page(ServedPages.class, "controls", Map.<String, Object>of("error", error), /* script= */ "");
-        return report(run).withControls(controls).html();
+    static String mainPage(PageRun page, int version) {
+        Design design = page.model().design();
+        RecordedRun recording = record(page);
+        Counterexample cex = page.cex();
+        String replay = replayCommand(page);
+        CexPage report = cex == null
+                ? CexPage.ofPassing(
+                        page.headline().message(), PRESET, Counterexample.stepsOf(page.run()), recording, design)
+                : CexPage.ofFailure(cex, recording, design, replay);
+        List<Row> rows = new ArrayList<>();
+        for (int line = 1; line <= page.text().size(); line++) {
+            rows.add(rowOf(page, line));
+        }
+        Map<String, Object> values = valuesOf(page.headline(), rows, version);
+        values.put("replay", replay);
+        values.put("hasCounterexample", cex != null);
+        values.put("cleanup", stepsAfterLastLine(page, recording));
+        return withControls(report, values);
     }
 
-    /** The report that shows the state after each step. Its class, {@link CexPage}, also renders runs that pass. */
-    private static CexPage report(ChosenRun run) {
-        Design design = run.servedModel().design();
-        if (run.hasFailed()) {
-            Counterexample cex = run.counterexample();
-            String replayCommand = ReplayCommands.forCexFile(cex, design, cex.id() + Counterexamples.EXTENSION);
-            return CexPage.ofFailure(cex, run.recording(), design, replayCommand);
+    /** The page of a text that cannot run at all, for example because the design does not compile. */
+    static String pageWithoutRun(StepText text, Headline headline, int version) {
+        List<Row> rows = new ArrayList<>();
+        for (String line : text.lines()) {
+            rows.add(new Row(rows.size() + 1, line, 0, false, "", /* isUnreached= */ true, "", List.of(), List.of()));
         }
-        String title = run.ops().isEmpty()
-                ? "An empty machine for " + run.servedModel().designName()
-                : "No failure in " + Phrases.count(run.ops().size(), "step") + " of "
-                        + run.servedModel().designName();
-        // "by-hand" appears where other reports name the predefined machine (the preset) that they ran on.
-        return CexPage.ofPassing(title, /* preset= */ "by-hand", run.counterexampleSteps(), run.recording(), design);
+        Design reference = Designs.reference();
+        RecordedRun boot =
+                RecordedRun.of(ServedMachineSizes.defaultMachineFor(reference), reference, Compare.STATE, List.of());
+        Map<String, Object> values = valuesOf(headline, rows, version);
+        values.put("hasNoRun", true);
+        return withControls(CexPage.ofPassing(headline.message(), PRESET, List.of(), boot, reference), values);
     }
 
-    /** The fragment that offers the next steps, near the page of memory that the user has selected. */
-    static String nextStepsFragment(ChosenRun run, SelectedPage selectedPage, StepQuery query) {
-        Map<String, Object> templateData = new HashMap<>();
-        templateData.put("failed", run.hasFailed());
-        templateData.put("page", selectedPage.name());
-        templateData.put(
-                "pages",
-                SelectedPage.allPages(run.machine()).stream()
-                        .map(page -> new PageChoice(page.name(), page.name().equals(selectedPage.name())))
-                        .toList());
-        // The kernel's work in progress, such as a system call that has begun.
-        templateData.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
-        if (!run.hasFailed()) {
-            templateData.put("next", NextSteps.buildMenu(run, selectedPage));
-            ChosenRun cleanedUp = run.withCleanup();
-            // The template leaves out the warning if the list is empty.
-            templateData.put(
-                    "failingCleanup",
-                    cleanedUp.hasFailed()
-                            ? List.of(new FailingCleanup(cleanedUp.ops().size(), query.urlOf(cleanedUp)))
-                            : List.of());
+    private static Map<String, Object> valuesOf(Headline headline, List<Row> rows, int version) {
+        Map<String, Object> values = new HashMap<>(Map.of("headline", headline, "rows", rows, "version", version));
+        values.putAll(Map.of("replay", "", "hasCounterexample", false, "cleanup", List.of(), "hasNoRun", false));
+        return values;
+    }
+
+    private static String withControls(CexPage report, Map<String, Object> values) {
+        return report.withControls(Templates.page(ServedPages.class, "controls", values, /* script= */ ""))
+                .html();
+    }
+
+    private static RecordedRun record(PageRun page) {
+        Design design = page.model().design();
+        Bounds bounds = page.bounds();
+        List<Op> ops = page.run().ops();
+        Counterexample cex = page.cex();
+        // A failing cleanup can make the run too long to keep every state.
+        RecordedRun recording = cex != null && ops.size() > ServedModel.maxSteps(bounds)
+                ? RecordedRun.of(cex, design)
+                : RecordedRun.of(bounds, design, page.model().compare(), ops);
+        if (recording.lastStep() != ops.size() || (recording.divergence() == null) != (cex == null)) {
+            throw design.exceptionForUnrepeatedFailure();
         }
-        return Templates.page(ServedPages.class, "next", templateData, /* script= */ "");
+        return recording;
+    }
+
+    private static String replayCommand(PageRun page) {
+        ServedModel model = page.model();
+        Counterexample cex = page.cex();
+        // Only a counterexample can name a seeded bug, or ask for the check of progress.
+        if (model.bug() != null || model.compare() == Compare.PROGRESS) {
+            return cex == null
+                    ? ""
+                    : ReplayCommands.forCexFile(cex, model.design(), cex.id() + Counterexamples.EXTENSION);
+        }
+        return page.file().length() == 0
+                ? ""
+                : DesignCommands.replay(PageRun.FILE_NAME, model.design(), model.compare());
+    }
+
+    private static Row rowOf(PageRun page, int line) {
+        String text = page.text().lines().get(line - 1);
+        String code = text.split("#", 2)[0];
+        int before = page.stepsAfter(line - 1);
+        int after = page.stepsAfter(line);
+        boolean isFinish = code.strip().endsWith(FinishKeyword.WORD) && !code.contains(".");
+        boolean takesStep = after > before && !isFinish;
+        Result result = takesStep ? page.run().results().get(after - 1) : Result.OK;
+        boolean showsResult = !result.equals(Result.OK) && !code.contains(" = ");
+        MarkedLine stop = page.stop();
+        MarkedLine mark = stop != null && stop.line() == line ? stop : new MarkedLine(line, "", List.of());
+        return new Row(
+                line,
+                text,
+                after,
+                takesStep,
+                showsResult ? result.text() : "",
+                /* isUnreached= */ stop != null && line > stop.line(),
+                mark.badge(),
+                mark.reasons(),
+                isFinish ? substeps(page, before, after) : List.of());
+    }
+
+    private static List<Substep> stepsAfterLastLine(PageRun page, RecordedRun recording) {
+        int steps = page.run().ops().size();
+        List<Substep> added = substeps(page, page.stepsAfter(page.text().size()), steps);
+        for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
+            added.add(new Substep(++steps, OpText.brief(step.op()), /* fails= */ false));
+        }
+        return added;
+    }
+
+    private static List<Substep> substeps(PageRun page, int from, int to) {
+        List<Op> ops = page.run().ops();
+        List<Substep> substeps = new ArrayList<>();
+        for (int step = from + 1; step <= to; step++) {
+            boolean fails = page.cex() != null && step == ops.size();
+            substeps.add(new Substep(step, OpText.brief(ops.get(step - 1)), fails));
+        }
+        return substeps;
+    }
+
+    /** The fragment that offers the next steps. {@code here} is null if the run does not get that far. */
+    static String offers(@Nullable Position here, String page, Moves moves) {
+        Map<String, Object> values = new HashMap<>();
+        values.put("isReached", here != null);
+        if (here != null) {
+            SelectedPage selected = here.select(page);
+            values.put("page", selected.name());
+            values.put(
+                    "pages",
+                    SelectedPage.allPages(selected.machine()).stream()
+                            .map(other -> new PageChoice(other.name(), other.name().equals(page)))
+                            .toList());
+            values.put("unfinished", String.join(", ", Finishing.unfinished(selected.machine())));
+            values.put("next", NextSteps.buildMenu(here, selected, moves));
+        }
+        return Templates.page(ServedPages.class, "next", values, /* script= */ "");
     }
 }

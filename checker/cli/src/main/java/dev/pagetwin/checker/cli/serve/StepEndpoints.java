@@ -13,90 +13,76 @@ import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
+import dev.pagetwin.checker.cli.serve.Moves.SearchResult;
+import dev.pagetwin.checker.cli.serve.PageRun.Headline;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.guard.Watchdog;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Answers the HTTP requests of {@code show --serve}, after {@link StepServer} has checked that they are permitted.
- * {@link #answer} lists the endpoints.
- *
- * <p>The user runs the model of the kernel in a browser, one operation (a <em>step</em>) at a time. The server keeps no
- * run between requests. Instead, the URL of each request lists all steps so far ({@link StepQuery}). Replaying them on
- * a newly booted model gives a {@link ChosenRun}.
- *
- * <p>The URL may also select a page of memory. The server then offers and searches only steps near that page.
- */
+/** Answers the requests that {@link StepServer} has permitted. */
 final class StepEndpoints {
-    /** How long a new search waits for the previous search to end. A cancelled search needs a moment to notice. */
+    /** A cancelled search needs a moment to notice. */
     private static final int SECONDS_TO_CANCEL = 3;
 
-    /**
-     * What the command line has opened: the design (the implementation under test), the size of the machine, and any
-     * first steps.
-     */
-    private final ServedModel servedModel;
-
-    /** Allows only one {@link #search} for a failure at a time. */
+    private final ServedModel model;
+    private final DesignVersions versions;
     private final Semaphore searchPermit = new Semaphore(1);
 
-    StepEndpoints(ServedModel servedModel) {
-        this.servedModel = servedModel;
+    /** Each change of the selection asks about the same text. */
+    private volatile @Nullable Cached lastRun;
+
+    private record Cached(int version, PageRun run) {}
+
+    StepEndpoints(ServedModel model, DesignVersions versions) {
+        this.model = model;
+        this.versions = versions;
     }
 
     /** Answers a request. If that fails, sends the error message as plain text. */
     void answerOrExplain(HttpExchange exchange, String endpoint) throws IOException {
         try {
-            answer(exchange, endpoint, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
+            answer(exchange, endpoint, Address.parse(exchange.getRequestURI().getRawQuery(), model.opened()));
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-            send(exchange, isUsersError(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN_TEXT, errorLine(e));
+            int status = isExpected(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR;
+            send(exchange, status, PLAIN_TEXT, Output.oneLine(messageOf(e)));
         }
     }
 
-    /** Whether the request is invalid or asks for something unsupported. Any other error is a bug in pagetwin. */
-    private static boolean isUsersError(Throwable e) {
-        return e instanceof BadInput || e instanceof Unsupported;
-    }
-
-    private static String errorLine(Throwable e) {
-        return Output.oneLine(isUsersError(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e);
-    }
-
-    /**
-     * Serves one endpoint:
-     *
-     * <ul>
-     *   <li>the empty name is the main web page;
-     *   <li>{@code next} is the HTML fragment with the possible next steps;
-     *   <li>{@code take} adds what the user has typed or clicked to the run, and redirects to the longer run's URL;
-     *   <li>{@code search} looks for further steps that make the run fail;
-     *   <li>{@code download} is the run as a file.
-     * </ul>
-     */
-    private void answer(HttpExchange exchange, String endpoint, StepQuery query) throws IOException {
+    private void answer(HttpExchange exchange, String endpoint, Address address) throws IOException {
         switch (endpoint) {
-            case "" -> sendMainPage(exchange, query);
+            case "" -> {
+                if (exchange.getRequestURI().getRawQuery() == null) {
+                    redirect(exchange, Address.urlOf(model.opened()));
+                } else {
+                    send(exchange, HTTP_OK, HTML, mainPage(address.steps()));
+                }
+            }
             case "next" -> {
-                ChosenRun run = replay(query);
-                SelectedPage selectedPage = PageSelector.select(run, query.selectedPageName());
-                send(exchange, HTTP_OK, HTML, ServedPages.nextStepsFragment(run, selectedPage, query));
+                Position here = run(address.steps()).positionAfter(address.at());
+                send(exchange, HTTP_OK, HTML, ServedPages.offers(here, address.page(), model.moves()));
             }
-            case "take" -> {
-                ChosenRun run = replay(query);
-                run.takeTypedLine(query.typedLine(), query.selectedPageName());
-                exchange.getResponseHeaders().set("Location", query.urlOf(run));
-                send(exchange, HTTP_SEE_OTHER, PLAIN_TEXT, "taken");
-            }
-            case "search" -> search(exchange, query);
-            case "download" -> download(exchange, replay(query));
+            case "insert" -> redirect(exchange, Edits.insert(address, model.moves(), () -> run(address.steps())));
+            case "change" -> redirect(exchange, Edits.change(address));
+            case "remove" -> redirect(exchange, Edits.remove(address));
+            case "search" -> search(exchange, address);
+            case "download" -> download(exchange, PageRun.FILE_NAME, address.steps().text());
+            case "counterexample" -> downloadCounterexample(exchange, run(address.steps()));
+            case "version" -> send(exchange, HTTP_OK, PLAIN_TEXT, String.valueOf(versions.version()));
             case "controls.js" ->
                 send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, "controls.js"));
             case "controls.css" -> send(exchange, HTTP_OK, "text/css", Resource.text(StepServer.class, "controls.css"));
@@ -109,54 +95,82 @@ final class StepEndpoints {
         }
     }
 
-    /** Boots a new machine, and runs the steps of the URL on it. */
-    private ChosenRun replay(StepQuery query) {
-        return query.replayOn(query.boot(servedModel));
+    private PageRun run(StepText text) {
+        int version = versions.version();
+        Cached cached = lastRun;
+        if (cached != null && cached.version() == version && cached.run().text().equals(text)) {
+            return cached.run();
+        }
+        ServedModel saved = model.withDesign(versions.load());
+        PageRun run = Watchdog.watch(() -> PageRun.of(saved, text));
+        lastRun = new Cached(version, run);
+        return run;
     }
 
-    /** Sends the main page. If the URL has an invalid step, the page shows the error and the steps before it. */
-    private void sendMainPage(HttpExchange exchange, StepQuery query) throws IOException {
-        ChosenRun run = query.boot(servedModel);
-        String error = "";
-        try {
-            query.replayOn(run);
-            // The result is not needed. The call throws if the URL selects a page of memory that does not exist.
-            PageSelector.select(run, query.selectedPageName());
-        } catch (BadInput e) {
-            error = errorLine(e);
+    private String mainPage(StepText text) {
+        while (true) {
+            int version = versions.version();
+            String html;
+            try {
+                html = ServedPages.mainPage(run(text), version);
+            } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+                html = ServedPages.pageWithoutRun(text, headlineOf(e), version);
+            }
+            // The source is read from its file, which after a save is not the code that ran.
+            if (versions.version() == version) {
+                return html;
+            }
         }
-        send(exchange, HTTP_OK, HTML, ServedPages.mainPage(run, error));
     }
 
-    /**
-     * Sends the run as a file: a counterexample if the run has failed, and otherwise a step file, which just lists the
-     * steps.
-     */
-    private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
-        String fileName;
-        String text;
-        if (run.hasFailed()) {
-            Counterexample counterexample = run.counterexample();
-            fileName = counterexample.id() + Counterexamples.EXTENSION;
-            text = Counterexamples.print(counterexample);
-        } else {
-            fileName = "by-hand" + StepFile.EXTENSION;
-            text = run.stepFile();
+    private static Headline headlineOf(Throwable e) {
+        String verdict = switch (e) {
+            case PageRun.Skipped _ -> Verdict.SKIP.toString();
+            case Unsupported _ -> Verdict.INCONCLUSIVE.toString();
+            case ReferenceBug _, UnshrunkFailure _ -> Verdict.FAIL.toString();
+            default -> Headline.ERROR;
+        };
+        List<String> lines = messageOf(e).lines().toList();
+        return new Headline(verdict, lines.getFirst(), lines.subList(1, lines.size()));
+    }
+
+    private static boolean isExpected(Throwable e) {
+        return e instanceof BadInput
+                || e instanceof Unsupported
+                || e instanceof ReferenceBug
+                || e instanceof UnshrunkFailure;
+    }
+
+    private static String messageOf(Throwable e) {
+        return isExpected(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e;
+    }
+
+    private static void redirect(HttpExchange exchange, String url) throws IOException {
+        exchange.getResponseHeaders().set("Location", url);
+        send(exchange, HTTP_SEE_OTHER, PLAIN_TEXT, "see the new address");
+    }
+
+    private static void downloadCounterexample(HttpExchange exchange, PageRun run) throws IOException {
+        Counterexample cex = run.cex();
+        if (cex == null) {
+            throw new BadInput("these steps agree with the specification, so there is no counterexample");
         }
+        download(exchange, cex.id() + Counterexamples.EXTENSION, Counterexamples.print(cex));
+    }
+
+    private static void download(HttpExchange exchange, String fileName, String text) throws IOException {
         exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + fileName);
         send(exchange, HTTP_OK, PLAIN_TEXT, text);
     }
 
     /**
-     * Searches for a few further steps that make the run fail. The response is a stream of lines, each of which begins
-     * with {@code progress}, {@code found}, {@code result} or {@code error}.
-     *
-     * <p>The browser cancels the search by closing the connection. The next write then fails, so
-     * {@link PrintWriter#checkError} returns true, which stops the search.
+     * Streams lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
+     * cancels by closing the connection, which makes the next write fail.
      */
-    private void search(HttpExchange exchange, StepQuery query) throws IOException {
-        ChosenRun run = replay(query);
-        SelectedPage selectedPage = PageSelector.select(run, query.selectedPageName());
+    private void search(HttpExchange exchange, Address address) throws IOException {
+        int version = versions.version();
+        PageRun run = run(address.steps());
+        Position here = run.requirePositionAfter(address.at());
         if (!acquireSearchPermit()) {
             send(exchange, HTTP_UNAVAILABLE, PLAIN_TEXT, "another search is running; cancel it first");
             return;
@@ -164,21 +178,20 @@ final class StepEndpoints {
         PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
         try {
             sendHeaders(exchange, HTTP_OK, PLAIN_TEXT, /* length= */ 0);
-            NearestFailure nearest = NearestFailure.search(
-                    run,
-                    selectedPage,
-                    NearestFailure.DEFAULT_BUDGET,
-                    text -> lines.println("progress " + text),
-                    /* stop= */ lines::checkError);
-            // Null if the search has found no failure.
-            ChosenRun failingRun = nearest.failingRun();
-            if (failingRun != null) {
-                lines.println("found " + query.urlOf(failingRun));
+            Stop cancelled = lines::checkError;
+            SearchResult result = Watchdog.watch(() -> model.moves()
+                    .search(here, here.select(address.page()), text -> lines.println("progress " + text), cancelled));
+            if (versions.version() != version) {
+                throw new BadInput("the design was saved during the search; search again");
             }
-            lines.println("result " + nearest.message());
+            Run failure = result.failure();
+            if (failure != null) {
+                lines.println("found " + Edits.insertFailure(address, run, here, failure));
+            }
+            lines.println("result " + Output.oneLine(result.message()));
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-            // The status has been sent already, so report the error in the stream.
-            lines.println("error " + errorLine(e));
+            // The status has been sent already.
+            lines.println("error " + Output.oneLine(messageOf(e)));
         } finally {
             searchPermit.release();
         }

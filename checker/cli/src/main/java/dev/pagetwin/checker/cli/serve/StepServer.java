@@ -48,10 +48,10 @@ public final class StepServer implements AutoCloseable {
 
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
 
-    private StepServer(ServedModel servedModel, HttpServer server) {
+    private StepServer(StepEndpoints endpoints, HttpServer server) {
         byte[] token = new byte[TOKEN_BYTES];
         new SecureRandom().nextBytes(token);
-        this.endpoints = new StepEndpoints(servedModel);
+        this.endpoints = endpoints;
         this.server = server;
         this.tokenPath = "/" + HexFormat.of().formatHex(token) + "/";
     }
@@ -61,14 +61,14 @@ public final class StepServer implements AutoCloseable {
      *
      * @throws BadInput if no port can be opened
      */
-    public static StepServer start(ServedModel servedModel) {
+    public static StepServer start(ServedModel model, DesignVersions versions) {
         // Without nodelay, each response waits 40 ms for a TCP ACK.
         // Without maxReqTime, a client that never completes its request holds a thread for ever.
         System.setProperty("sun.net.httpserver.nodelay", "true");
         System.setProperty("sun.net.httpserver.maxReqTime", "60");
         try {
             HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", ANY_FREE_PORT), /* backlog= */ 0);
-            StepServer started = new StepServer(servedModel, server);
+            StepServer started = new StepServer(new StepEndpoints(model, versions), server);
             server.createContext("/", started::handle);
             server.setExecutor(started.threads);
             server.start();

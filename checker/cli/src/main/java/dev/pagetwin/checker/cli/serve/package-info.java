@@ -1,2 +1,6 @@
-/** {@code show --serve}: the step-by-step page, live. Start at {@link dev.pagetwin.checker.cli.serve.StepServer}. */
+/**
+ * {@code show --serve}: the live page, an editor of one step file. The server keeps no state: each request's
+ * {@code Address} holds the {@code StepText}, and a {@code PageRun} runs it with the code of {@code replay}. Start at
+ * {@code StepEndpoints}.
+ */
 package dev.pagetwin.checker.cli.serve;

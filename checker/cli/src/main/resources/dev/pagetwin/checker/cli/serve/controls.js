@@ -1,24 +1,24 @@
 "use strict";
-// Makes the step-by-step page live. The server renders everything; the steps are in the address, and nowhere else.
+// Makes the report an editor of one step file. The server renders and edits; the file is in the address, and nowhere else.
 (() => {
   const byId = id => document.getElementById(id);
   const line = byId("line");
   const next = byId("next");
   const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
+  const POLL_MILLIS = 700;
 
-  let steps = [];
-  let at = 0;
-  let shownQuery = location.search;
+  /** The query of the page that is shown. The address follows it. */
+  let query = new URLSearchParams(location.search);
+  let selected = null;
+  let isChanging = false;
   let offeredFor = "";
   let runningSearch = null;
 
   // ---- requests
 
-  /** The address of a request about the first `count` steps. */
-  function address(name, count, extra = {}) {
-    const query = new URLSearchParams(location.search);
-    for (const [key, value] of Object.entries({steps: steps.slice(0, count).join(";"), ...extra})) query.set(key, value);
-    return `./${name}?${String(query).replaceAll("%3D", "=").replaceAll("%3B", ";")}`;
+  function address(name, extra = {}) {
+    const all = new URLSearchParams({...Object.fromEntries(query), ...extra});
+    return `./${name}?${String(all).replaceAll("%3D", "=")}`;
   }
 
   const stopped = error => { throw error.name === "AbortError" ? error : new Error(STOPPED); };
@@ -34,7 +34,7 @@
     byId("error").textContent = error;
   }
 
-  // Each action waits for those before it, so that fast typing loses no step.
+  // Each action waits for those before it, so that fast typing loses no line.
   let lastAction = Promise.resolve();
   function enqueue(action) {
     next.setAttribute("aria-busy", "true");
@@ -44,113 +44,170 @@
     lastAction = queued;
   }
 
-  // ---- the run
+  // ---- the address
 
-  function adoptRun() {
-    // The steps after a failure only explain it.
-    steps = [...document.querySelectorAll("#steps [data-line]:not(.fails ~ *)")].map(item => item.dataset.line);
-    // The address keeps only what the server has accepted.
-    if (byId("error").textContent) history.replaceState(null, "", address("", steps.length, {page: ""}));
-    setReplacedSteps([]);
-    shownQuery = location.search;
-    showRun();
-    if (document.activeElement === document.body) line.focus({preventScroll: true});
+  // Browsers complain when the address changes at every repeat of a key.
+  let addressTimer = 0;
+  function writeAddress() {
+    clearTimeout(addressTimer);
+    history.replaceState(null, "", address("") + "#step-" + selected.dataset.step);
   }
 
-  async function load(url, isNew) {
+  /** Shows the page at an address. An edit is a new entry in the history. */
+  async function load(url, isEdit) {
     const response = await request(url);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
     runningSearch?.abort();
-    if (isNew) {
-      history.replaceState(null, "", "#step-" + at);
+    if (isEdit) {
+      writeAddress();
       history.pushState(null, "", response.url);
     }
-    for (const part of ["title", "header", "nav", "#detail", "#source", "#data"]) document.querySelector(part).replaceWith(page.querySelector(part));
-    say("", page.getElementById("error").textContent);
-    adoptRun();
-  }
-
-  async function take(text) {
-    const later = at < steps.length ? steps.slice(at) : replaced;
-    await load(address("take", at, {line: text}), true);
-    setReplacedSteps(later);
-    line.focus({preventScroll: true});
-  }
-
-  // "What if this comes in between?" needs the steps that it has replaced.
-  let replaced = [];
-  function setReplacedSteps(later) {
-    replaced = later;
-    byId("resume").hidden = later.length === 0;
-    byId("resume").textContent = "Go on as before: " + later.slice(0, 3).map(step => step.split(" ")[0]).join(", ") + (later.length > 3 ? ", …" : "");
-  }
-
-  async function resume() {
-    while (replaced.length > 0) {
-      const [step, ...later] = replaced;
-      await load(address("take", steps.length, {line: `${steps.length + 1} ${step}`}), true);
-      setReplacedSteps(document.querySelector(".verdict") ? [] : later);
+    query = new URL(response.url).searchParams;
+    const scrolled = byId("lines").scrollTop;
+    for (const part of ["title", "#live-header", "#file", "nav", "#detail", "#source", "#data"]) {
+      document.querySelector(part).replaceWith(page.querySelector(part));
     }
+    byId("lines").scrollTop = scrolled;
+    say("");
+    adoptPage();
   }
 
-  // ---- the next steps
+  function adoptPage() {
+    document.querySelector("body > header").replaceWith(byId("live-header").content.cloneNode(true));
+    offeredFor = "";
+    const hash = location.hash;
+    showRun();
+    const onLine = items().filter(item => item.dataset.at === query.get("at"));
+    select(onLine.find(item => hash === "#step-" + item.dataset.step)
+      ?? onLine[0] ?? items().findLast(item => item.matches(".marked")) ?? items().at(-1));
+    if (document.activeElement === document.body) line.focus({preventScroll: true});
+  }
+
+  async function runAgainIfSaved() {
+    if (!document.hidden) {
+      const version = await request("./version").then(response => response.text(), () => null);
+      const isStale = () => version !== null && Number(version) > Number(document.querySelector("header.live").dataset.version);
+      if (isStale()) {
+        enqueue(async () => {
+          if (!isStale()) return;
+          say("The design was saved. Running it.");
+          await load(address(""), false);
+          say("The design was saved, and this is its new run.");
+        });
+        await lastAction;
+      }
+    }
+    setTimeout(runAgainIfSaved, POLL_MILLIS);
+  }
+
+  // ---- the lines
+
+  const items = () => [...byId("lines").children];
+
+  function select(item) {
+    const hadFocus = byId("lines").contains(document.activeElement);
+    if (item.dataset.at !== selected?.dataset.at) stopChanging();
+    selected?.removeAttribute("aria-current");
+    selected?.querySelector(".pick").setAttribute("tabindex", "-1");
+    selected = item;
+    item.setAttribute("aria-current", "true");
+    item.querySelector(".pick").tabIndex = 0;
+    item.scrollIntoView({block: "nearest"});
+    if (hadFocus) item.querySelector(".pick").focus();
+    byId("step-" + item.dataset.step)?.querySelector("a").click();
+    query.set("at", item.dataset.at);
+    clearTimeout(addressTimer);
+    addressTimer = setTimeout(writeAddress, 150);
+    showMode();
+    enqueue(offer);
+  }
+
+  function moveSelection(by) {
+    select(items()[Math.min(Math.max(items().indexOf(selected) + by, 0), items().length - 1)]);
+  }
+
+  function showMode() {
+    const at = selected.dataset.at;
+    byId("h-next").textContent = isChanging ? `Change line ${at}. Escape cancels` : at === "0" ? "Insert at the start" : `Insert after line ${at}`;
+    next.hidden = isChanging;
+  }
+
+  const isLineSelected = () => selected.matches(".row:not(#line-0)");
+
+  function startChanging() {
+    if (!isLineSelected()) return;
+    isChanging = true;
+    line.value = query.get("steps")?.split(/\r\n|\r|\n/)[selected.dataset.at - 1] ?? selected.querySelector(".text").textContent;
+    line.focus();
+    showMode();
+  }
+
+  function stopChanging() {
+    if (isChanging) line.value = "";
+    isChanging = false;
+  }
+
+  let pendingEdits = 0;
+  function edit(name, text, onError = () => {}) {
+    // The user may select another line before this edit has its turn.
+    const target = pendingEdits++ === 0 ? selected : null;
+    enqueue(async () => {
+      try {
+        if (target?.isConnected && target !== selected) select(target);
+        if (name !== "insert" && !isLineSelected()) return;
+        await load(address(name, {text}), true);
+        line.focus({preventScroll: true});
+      } catch (error) {
+        onError();
+        throw error;
+      } finally {
+        pendingEdits--;
+      }
+    });
+  }
+
+  /** A key that follows an edit is meant for the edited file. */
+  const afterEdits = action => pendingEdits > 0 ? enqueue(action) : action();
+
+  function enter(text) {
+    const name = isChanging ? "change" : "insert";
+    if (!text.trim() && !isChanging) return;
+    stopChanging();
+    line.value = "";
+    edit(name, text, () => {
+      line.value ||= text;
+      isChanging = name === "change";
+    });
+  }
+
+  // ---- the offered steps
 
   async function offer() {
-    const url = address("next", at);
+    const url = address("next");
     if (url === offeredFor) return;
-    const html = await (await request(url)).text();
+    const hasRun = !document.querySelector("[data-no-run]");
+    const html = hasRun ? await (await request(url)).text() : "";
     if (next.contains(document.activeElement)) line.focus({preventScroll: true});
     next.innerHTML = html;
     next.scrollTop = 0;
     offeredFor = url;
     const pages = next.querySelector("select");
-    byId("page").innerHTML = pages.innerHTML;
+    if (pages) byId("page").innerHTML = pages.innerHTML;
     filter();
   }
 
-  const wordsOf = text => text.toLowerCase().split(/\s+/).filter(Boolean);
-  const offers = () => [...next.querySelectorAll("button")];
   const matches = (element, words) => words.every(word => (element.dataset.terms ?? element.textContent.split(" is not")[0]).toLowerCase().includes(word));
 
-  /** The offer that Enter takes for a bare name: the first of the chosen process. The server reads all other text. */
-  function offerFor(text) {
-    const process = "mm=" + byId("page").value.split(" ")[0];
-    return offers().find(button => {
-      const [name, ...args] = button.dataset.line.split(" ");
-      return name === text.trim() && args.every(arg => !arg.startsWith("mm=") || arg === process);
-    });
-  }
-
   function filter() {
-    const words = wordsOf(line.value);
-    const chosen = offerFor(line.value);
+    const words = line.value.toLowerCase().split(/\s+/).filter(Boolean);
     next.classList.toggle("typed", words.length > 0);
-    for (const item of next.querySelectorAll("button, li")) {
-      item.hidden = !matches(item, words);
-      item.classList.toggle("chosen", item === chosen);
-    }
+    for (const item of next.querySelectorAll("button, li")) item.hidden = !matches(item, words);
     for (const group of next.querySelectorAll(".group, details")) group.hidden = !group.querySelector(":is(button, li):not([hidden])");
     byId("refusals")?.toggleAttribute("open", words.length > 0);
   }
 
-  function takeTyped() {
-    const text = line.value.trim();
-    if (!text) return;
-    line.value = "";
-    enqueue(async () => {
-      try {
-        await offer();
-        await take(offerFor(text)?.dataset.line ?? text);
-      } catch (error) {
-        line.value ||= text;
-        line.select();
-        throw error;
-      }
-    });
-  }
-
   function moveFocus(by) {
-    const stops = [line, ...offers().filter(button => button.offsetParent)];
+    const stops = [line, ...[...next.querySelectorAll("button")].filter(button => button.offsetParent)];
     stops[stops.indexOf(document.activeElement) + by]?.focus();
   }
 
@@ -174,15 +231,19 @@
 
   async function search() {
     runningSearch = new AbortController();
+    const signal = runningSearch.signal;
     byId("search").textContent = "Cancel the search";
     say("Searching");
     try {
       await lastAction;
-      const answer = await readSearch(await request(address("search", at), runningSearch.signal));
+      const answer = await readSearch(await request(address("search"), signal));
       enqueue(async () => {
+        // An edit that was under way has made the result one of other steps.
+        if (signal.aborted) return;
         if (answer.found) await load(answer.found, true);
         say(answer.result);
       });
+      await lastAction;
     } catch (error) {
       if (error.name === "AbortError") say("The search was cancelled. " + (byId("news").textContent.match(/No failure[^.]*\./) ?? ""));
       else say("", error.message);
@@ -191,52 +252,75 @@
     byId("search").textContent = "Search from here";
   }
 
-  async function download() {
-    const url = address("download", steps.length);
+  async function download(name) {
+    const url = address(name);
     // A link alone would show an error as a failed download, without its reason.
-    const name = (await request(url)).headers.get("Content-Disposition").split("filename=")[1];
-    Object.assign(document.createElement("a"), {href: url, download: name}).click();
-    say(byId("replay") ? "" : `To run it again: pagetwin replay ${name}, with your --design if you gave one.`);
+    const file = (await request(url)).headers.get("Content-Disposition").split("filename=")[1];
+    Object.assign(document.createElement("a"), {href: url, download: file}).click();
   }
 
   // ---- input handling
 
-  document.addEventListener("step", event => {
-    at = Math.min(event.detail, steps.length);
-    byId("at").textContent = at;
-    enqueue(offer);
-  });
+  const MOVES = {ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1, Home: -Infinity, End: Infinity};
+
   document.addEventListener("keydown", event => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    // In the empty field, the arrow keys still move the selection.
-    const choosing = event.target === line && line.value !== "" || next.contains(event.target);
-    if (event.key === "n" && !event.target.matches("input")) line.focus();
-    else if (event.key === "Enter" && event.target === line) takeTyped();
-    else if (event.key === "ArrowDown" && choosing) moveFocus(1);
-    else if (event.key === "ArrowUp" && choosing) moveFocus(-1);
-    else if (event.key === "Escape") {
+    const isTyping = event.target === line && (line.value !== "" || isChanging);
+    const isChoosing = isTyping || next.contains(event.target);
+    const scrollsPane = event.target.matches(".pane") && !["ArrowLeft", "ArrowRight"].includes(event.key);
+    if (event.key === "Escape") {
       runningSearch?.abort();
+      stopChanging();
       line.value = "";
+      showMode();
       filter();
-    } else return;
+    } else if (event.target.matches("select, pre") || scrollsPane) {
+      // The report would move its own selection.
+      event.stopPropagation();
+      return;
+    } else if (event.key === "n" && event.target !== line) line.focus();
+    else if (event.key === "Enter" && event.target === line) enter(line.value);
+    else if (event.key === "ArrowDown" && isChoosing) moveFocus(1);
+    else if (event.key === "ArrowUp" && isChoosing) moveFocus(-1);
+    else if (isTyping) return;
+    else if (event.key in MOVES) afterEdits(() => moveSelection(MOVES[event.key]));
+    else if (event.key === "F2") afterEdits(startChanging);
+    else if (event.key === "Delete" && !event.repeat) edit("remove", "");
+    else return;
     event.preventDefault();
   });
+  document.addEventListener("click", event => {
+    const button = event.target.closest("button");
+    if (!button) return;
+    if (button.matches("#lines .pick")) return select(button.closest("li"));
+    // The second click of a double click would act on what the first has put there.
+    if (event.detail > 1) return;
+    if (button.matches("#next button")) enter(button.dataset.line);
+    else if (button.matches(".change")) startChanging();
+    else if (button.matches(".remove")) edit("remove", "");
+    else if (button.id === "search") runningSearch ? runningSearch.abort() : search();
+    else if (button.id === "download") enqueue(() => download("download"));
+    else if (button.id === "download-cex") enqueue(() => download("counterexample"));
+  });
   line.addEventListener("input", filter);
-  next.addEventListener("click", event => {
-    const text = event.target.closest("button")?.dataset.line;
-    if (!text) return;
-    line.value = "";
-    enqueue(() => take(text));
+  line.addEventListener("paste", event => {
+    const text = event.clipboardData.getData("text/plain");
+    if (!text.trim().includes("\n")) return;
+    event.preventDefault();
+    enter(line.value.slice(0, line.selectionStart) + text + line.value.slice(line.selectionEnd));
   });
   byId("page").addEventListener("change", () => {
-    history.replaceState(null, "", address("", steps.length, {page: byId("page").value}) + location.hash);
-    shownQuery = location.search;
+    query.set("page", byId("page").value);
+    writeAddress();
     enqueue(offer);
   });
-  byId("search").addEventListener("click", () => runningSearch ? runningSearch.abort() : search());
-  byId("resume").addEventListener("click", () => enqueue(resume));
-  byId("download").addEventListener("click", () => enqueue(download));
-  window.addEventListener("popstate", () => enqueue(() => location.search === shownQuery || load(location.href, false)));
+  window.addEventListener("popstate", () => {
+    clearTimeout(addressTimer);
+    stopChanging();
+    const url = location.href;
+    enqueue(() => load(url, false));
+  });
   window.addEventListener("load", () => line.focus({preventScroll: true}));
-  adoptRun();
+  adoptPage();
+  runAgainIfSaved();
 })();

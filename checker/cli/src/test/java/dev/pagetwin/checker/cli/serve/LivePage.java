@@ -1,36 +1,49 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Run;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The live page without a browser, for tests in other packages. */
+/** The live page without a server. New lines go to the end. */
 public final class LivePage {
-    private final ChosenRun run;
+    private static final int LINES_OF_SETTINGS = 2;
 
-    /** Goes to the opening's step with this number. */
-    public LivePage(ServedModel opening, int steps) {
-        run = new ChosenRun(opening, opening.compare());
-        opening.initialSteps().subList(0, steps).forEach(run::take);
+    private final ServedModel model;
+    private StepText text;
+
+    /** Keeps only the first steps of a counterexample. */
+    public LivePage(ServedModel model, int steps) {
+        this.model = model;
+        this.text = model.opened().above(LINES_OF_SETTINGS + steps + 1);
     }
 
-    public LivePage(ServedModel opening) {
-        this(opening, opening.initialSteps().size());
+    public LivePage(ServedModel model) {
+        this.model = model;
+        this.text = model.opened();
     }
 
-    /** Whether the page of a file says that its run fails, at a step or in the cleanup. */
     public static boolean showsFailure(Path file, Design design, Compare compare) {
         return showsFailure(ServedModelLoader.openFile(file, design, compare));
     }
 
-    public static boolean showsFailure(ServedModel opening) {
-        StepQuery query = StepQuery.parse(null);
-        return query.replayOn(query.boot(opening)).withCleanup().hasFailed();
+    public static boolean showsFailure(ServedModel model) {
+        return new LivePage(model).run().headline().verdict().equals("FAIL");
+    }
+
+    PageRun run() {
+        return PageRun.of(model, text);
+    }
+
+    Position end() {
+        return run().requirePositionAfter(text.size());
     }
 
     public LivePage type(String... lines) {
@@ -38,13 +51,22 @@ public final class LivePage {
         return this;
     }
 
+    /** @throws BadInput if the page then marks a line with a reason */
     public LivePage typeOn(String page, String line) {
-        run.takeTypedLine(line, page);
+        goTo(Edits.insert(new Address(text, text.size(), page, line), model.moves(), this::run));
+        PageRun.MarkedLine stop = run().stop();
+        if (stop != null && !stop.reasons().isEmpty()) {
+            throw new BadInput(stop.reasons());
+        }
         return this;
     }
 
+    private void goTo(String url) {
+        text = Address.parse(URI.create(url).getRawQuery(), text).steps();
+    }
+
     public List<String> steps() {
-        return run.ops().stream().map(OpText::of).toList();
+        return run().run().ops().stream().map(OpText::of).toList();
     }
 
     /** The lines of all offered moves and steps. */
@@ -61,15 +83,20 @@ public final class LivePage {
     }
 
     private NextSteps next() {
-        return NextSteps.buildMenu(run, PageSelector.select(run, ""));
+        Position here = end();
+        return NextSteps.buildMenu(here, here.select(""), model.moves());
     }
 
-    /** The progress of "Search from here", and then its result. */
+    /** Does "Search from here", and returns its progress and then its result. */
     public List<String> search() {
         List<String> messages = new ArrayList<>();
-        NearestFailure nearest = NearestFailure.search(
-                run, PageSelector.select(run, ""), NearestFailure.DEFAULT_BUDGET, messages::add, Stop.NEVER);
-        messages.add(nearest.message());
+        Position here = end();
+        Moves.SearchResult result = model.moves().search(here, here.select(""), messages::add, Stop.NEVER);
+        Run failure = result.failure();
+        if (failure != null) {
+            goTo(Edits.insertFailure(new Address(text, text.size(), "", ""), run(), here, failure));
+        }
+        messages.add(result.message());
         return messages;
     }
 }

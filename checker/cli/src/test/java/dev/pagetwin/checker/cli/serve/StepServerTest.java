@@ -50,8 +50,8 @@ class StepServerTest {
     @BeforeAll
     static void start() throws DesignException {
         Design design = UserDesign.load(Throwing.class.getName(), List.of());
-        server = StepServer.start(
-                ServedModelLoader.openFile(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
+        ServedModel model = ServedModelLoader.openFile(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT);
+        server = StepServer.start(model, model::design);
         address = URI.create(server.address());
     }
 
@@ -132,25 +132,32 @@ class StepServerTest {
 
     @Test
     void sizeAndWorkAreBounded() throws IOException {
-        assertThat(get("?steps=" + "x".repeat(StepQuery.MAX_QUERY_LENGTH)))
+        assertThat(get("?steps=" + "x".repeat(Address.MAX_LENGTH + 1)))
                 .startsWith("HTTP/1.1 400")
                 .endsWith("expected at most 100000");
-        assertThat(get("next?steps=" + "swapon;".repeat(1001)))
-                .endsWith("step 1001: the run is too long; the most steps are 1000");
-        assertThat(get("next?steps=bounds+pages=4096")).contains("step 1: found 'bounds'");
+        assertThat(get("insert?steps=" + "x".repeat(Address.MAX_LENGTH - 3) + "&text=fork"))
+                .endsWith("expected at most 100000");
+        assertThat(get("next?steps=" + "swapon%0A".repeat(1001)))
+                .contains("found 1001 steps, expected at most 1000");
+        assertThat(get("remove?steps=mmap&at=2")).endsWith("at: found '2', expected a line from 0 to 1");
     }
 
     @Test
-    void aBadStepGivesOneLineAndKeepsTheStepsBeforeIt() throws IOException {
-        Document page = Jsoup.parse(get("?steps=" + MMAP + ";%3Cb%3E"));
-        assertThat(page.select("#error").text()).startsWith("step 2: found '<b>', expected an operation");
+    void aBadLineIsMarkedAndTheOthersStay() throws IOException {
+        Document page = Jsoup.parse(get("?steps=" + MMAP + "%0A%3Cb%3E%0Afault"));
+        assertThat(page.select("#line-2.marked .reason").text()).startsWith("found '<b>', expected an operation");
+        assertThat(page.select("#line-3.unreached .text").text()).isEqualTo("fault");
         assertThat(page.select("#steps .op").eachText()).containsExactly("mmap");
-        assertThat(get("next?steps=mmap")).contains("step 1: 'mmap' lacks an argument");
+    }
+
+    @Test
+    void theFirstAddressLeadsToOneWithTheFile() throws IOException {
+        assertThat(get("")).startsWith("HTTP/1.1 303").contains("Location: ./?steps=bounds+", "unuse+mm=A");
     }
 
     @Test
     void aDesignThatThrowsIsAFailureWithItsHookAndLine() throws IOException {
-        Document page = Jsoup.parse(get(""));
+        Document page = Jsoup.parse(get("?at=0"));
         assertThat(page.select("h1").text()).contains("FAIL", "<no> tags");
         assertThat(page.select("#step-10.fails")).hasSize(1);
         assertThat(page.select(".excerpt").text()).contains("throw new IllegalStateException(\"<no> tags\");");
@@ -160,38 +167,19 @@ class StepServerTest {
 
     @Test
     void aStepLeadsToTheAddressOfTheLongerRun() throws IOException {
-        assertThat(get("take?steps=&line=mmap+mte=yes"))
+        assertThat(get("insert?steps=&text=mmap+mte=yes"))
                 .startsWith("HTTP/1.1 303")
-                .contains("Location: ./?steps=" + MMAP + "\r\n");
+                .contains("Location: ./?steps=mmap+mte=yes%0A&at=1\r\n");
     }
 
     @Test
     void aSearchAfterTheFailureGivesOneLine() throws IOException {
-        assertThat(get("search")).contains("error the run has failed at step 10");
+        assertThat(get("search")).contains("the run ends at the marked line");
     }
 
     @Test
     void refusesOptionsThatWouldHaveNoEffect() {
         assertThat(CliRun.of("show", "--serve", "--json").err()).contains("--json: has no effect with --serve");
         assertThat(CliRun.of("show").code()).isEqualTo(ExitCode.BAD_INPUT);
-    }
-
-    @Test
-    void aRunWhoseCleanupFailsLinksToThoseSteps() throws IOException, CexException {
-        List<Op> swapOut = CompiledDesigns.take(
-                        Designs.reference(),
-                        Compare.STATE,
-                        "profile device=sync; mmap mte=yes; fault; reclaim.add-to-swap; reclaim.unmap")
-                .ops();
-        String steps = swapOut.stream()
-                .map(OpText::of)
-                .collect(Collectors.joining(";"))
-                .replace(' ', '+');
-        assertThat(get("next?steps=" + MMAP)).doesNotContain("If the run ends here");
-
-        Document next = Jsoup.parse(get("next?steps=" + steps));
-        assertThat(next.text()).containsPattern("If the run ends here, .* fails at step 7");
-        Document ended = Jsoup.parse(get(next.select("a").attr("href").replace("./", "")));
-        assertThat(ended.select("#steps .op").eachText()).endsWith("swap-in.lookup", "swap-in.map");
     }
 }

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.script.steps.BadLine;
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -22,50 +27,65 @@ import dev.pagetwin.spec.op.compound.Raced;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a step file and its cleanup have shown. Both {@code replay} and {@code show} take their verdict from here. */
+/** What a step file and its cleanup have shown. The verdict of {@code replay}, {@code show} and the live page. */
 public sealed interface StepFileOutcome {
     /** The design does not support the file's machine. */
     record Skipped(TestResult result) implements StepFileOutcome {}
 
     /** The design has left the specification at the last step of {@code run}. */
-    record Diverged(Bounds bounds, Run run, boolean inCleanup) implements StepFileOutcome {}
+    record Diverged(Bounds bounds, Run run, LineResults lines, boolean inCleanup) implements StepFileOutcome {}
 
     /**
      * The design has agreed with the specification, so the file's lines decide the result.
      *
      * @param run the file's steps up to its first wrong result, without the cleanup
      */
-    record Agreed(Bounds bounds, Run run, TakenSteps taken, TestResult result) implements StepFileOutcome {}
+    record Agreed(Bounds bounds, Run run, TakenSteps taken, TestResult result) implements StepFileOutcome {
+        /** The results that decide the verdict, which they all share. Untested parts of the design count too. */
+        public List<TestResult> reasons(Design design) {
+            List<TestResult> tests = FileCheck.withUntestedParts(List.of(result), design);
+            Verdict verdict = RunResult.verdictOf(tests);
+            return tests.stream().filter(test -> test.verdict() == verdict).toList();
+        }
+    }
 
     /**
      * Runs a step file and the cleanup.
      *
-     * @throws BadInput if the file is malformed, or a step is not possible
+     * @throws BadLine if the file is malformed, or a step is not possible
      */
     static StepFileOutcome of(CexFiles.Input input, Design design, Compare compare) {
+        try {
+            return of(input.name(), StepFile.parse(input.name(), input.bytes()), design, compare);
+        } catch (CexException e) {
+            throw new BadLine(e);
+        }
+    }
+
+    /** @throws BadLine if a step is not possible */
+    static StepFileOutcome of(String name, StepFile file, Design design, Compare compare) {
         TakenSteps taken;
         try {
-            taken = TakenSteps.parseAndRunIfApplicable(input.name(), input.bytes(), design, compare);
+            taken = TakenSteps.of(file, design, compare);
         } catch (NotApplicable reason) {
-            return new Skipped(
-                    ModelVerdicts.judge(new Inapplicable(input.name(), String.valueOf(reason.getMessage()))));
+            return new Skipped(ModelVerdicts.judge(new Inapplicable(name, String.valueOf(reason.getMessage()))));
         }
         LiveRun run = taken.run();
         Bounds bounds = run.machine().bounds();
         if (run.hasFailed()) {
-            return new Diverged(bounds, run.replayFailure(design), /* inCleanup= */ false);
+            return new Diverged(bounds, run.replayFailure(design), taken.lines(), /* inCleanup= */ false);
         }
         Run ownSteps = run.recorded();
         List<String> notes = notesOn(taken);
         Cleanup.appendTo(run);
         if (run.hasFailed()) {
-            return new Diverged(bounds, run.replayFailure(design), /* inCleanup= */ true);
+            return new Diverged(bounds, run.replayFailure(design), taken.lines(), /* inCleanup= */ true);
         }
         // Run the file's steps once more, so that the user sees what the design prints.
         Run.showOutput(bounds, design, compare, ownSteps.ops());
         LineResults.WrongResult wrong = taken.lines().wrongResult();
         TestResult result = ModelVerdicts.judge(new RunEvidence.Agreed(
-                input.name(), wrong == null ? null : wrong.text(), taken.lines().linesWithoutEffect(), notes));
+                name, wrong == null ? null : wrong.text(), taken.lines().linesWithoutEffect(), notes));
         return new Agreed(bounds, ownSteps, taken, result);
     }
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
+import java.util.function.Function;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.ShowOptions;
 import dev.pagetwin.checker.cli.StepShow;
 import dev.pagetwin.checker.cli.options.Command;
@@ -102,8 +104,10 @@ final class ShowCommand extends Command {
     /** Serves the interactive page, on which the user can take single steps of the model, or whole system calls. */
     private int serve() {
         rejectOptions("with --serve", "--c");
-        return outputs.serve(
-                this, selectedDesign(), design -> WholeCalls.openFile(fileArgument, design, comparison.of(design)));
+        Function<@Nullable Design, ServedModel> open =
+                design -> WholeCalls.openFile(fileArgument, design, comparison.of(design));
+        Design compiled = sources.compileIfGiven(designs);
+        return compiled == null ? outputs.serve(this, designs, open) : outputs.serve(this, compiled, open);
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */

@@ -20,7 +20,7 @@ public final class FinishKeyword {
      *
      * @param release tells which operations the modelled Linux release has
      */
-    public static void finishCallsIn(LiveRun run, Predicate<Op> release) {
+    static void finishCallsIn(LiveRun run, Predicate<Op> release) {
         KernelGoals goals = new KernelGoals(run.machine().bounds(), release.and(run::allows));
         new Cleanup(run, goals).finishCalls();
         run.takeStepsOf(goals.finishSwapoff());

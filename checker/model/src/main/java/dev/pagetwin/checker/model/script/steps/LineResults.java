@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.Map;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -42,6 +45,7 @@ public final class LineResults {
 
     private final List<String> linesWithoutEffect = new ArrayList<>();
     private final List<String> linesWithErrno = new ArrayList<>();
+    private final NavigableMap<Integer, Integer> stepsAfterLine = new TreeMap<>();
     private @Nullable WrongResult wrongResult;
 
     /**
@@ -102,6 +106,16 @@ public final class LineResults {
             stripped = stripped.withMm(mm, withEmptyGhost);
         }
         return stripped;
+    }
+
+    void lineEnded(int line, int stepsSoFar) {
+        stepsAfterLine.put(line, stepsSoFar);
+    }
+
+    /** How many steps the lines up to this one have taken. */
+    public int stepsAfter(int line) {
+        Map.Entry<Integer, Integer> last = stepsAfterLine.floorEntry(line);
+        return last == null ? 0 : last.getValue();
     }
 
     public @Nullable WrongResult wrongResult() {

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>The step uses a page that needs a page fault first. The cure is to add the steps of that fault.
  * </ul>
  */
-public final class RejectedStepAdvice {
+final class RejectedStepAdvice {
     /** The rejections of a step that would have to wait for other work. */
     private static final Set<Rejection> WAITING = Set.of(
             Rejection.MMAP_LOCKED,
@@ -47,7 +47,7 @@ public final class RejectedStepAdvice {
     private RejectedStepAdvice() {}
 
     /** Says what to add before a step that the specification rejects; null if neither usual cause applies. */
-    public static @Nullable String advice(Op rejected, Machine machine) {
+    static @Nullable String advice(Op rejected, Machine machine) {
         // A step may include a racing access by another CPU. That access does not matter here.
         Op op = Raced.withoutRace(rejected);
         List<String> unfinished = Finishing.unfinished(machine);

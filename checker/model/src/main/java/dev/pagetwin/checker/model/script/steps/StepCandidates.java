@@ -111,29 +111,6 @@ public final class StepCandidates {
         return possible.isEmpty() ? List.of(chooseWithoutExpectation(machine)) : possible;
     }
 
-    /**
-     * Parses one step in the syntax of a {@link StepFile}, and chooses the arguments that it omits. The step need not
-     * be possible.
-     *
-     * @throws CexException if the text is not a step within the machine's bounds
-     */
-    public static Op parseAndComplete(String text, Machine machine) throws CexException {
-        WordCursor words = wordsOf(text);
-        Word name = words.next();
-        WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
-        // A line of a file may end with the result that it expects. That is not allowed here.
-        if (step.expected() != null) {
-            throw name.unexpected(/* found= */ "a result", /* expected= */ "only a step");
-        }
-        return forWrittenStep(step, machine.bounds(), /* file= */ "").chooseWithoutExpectation(machine);
-    }
-
-    /** Splits the text into words. An error about a word will point into line 1 of a file without a name. */
-    private static WordCursor wordsOf(String text) {
-        Line.Piece startOfFile = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
-        return new Line(/* file= */ "", CexTextRules.printable(text), List.of(startOfFile)).words();
-    }
-
     private Op chooseWithoutExpectation(Machine machine) {
         return choose(machine, /* expected= */ null, /* isAvailable= */ _ -> true);
     }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import java.util.stream.Stream;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexLimits;
@@ -61,6 +64,18 @@ public final class StepFile {
         }
     }
 
+    private StepFile(StepFile whole, List<WrittenLine> part) {
+        this.name = whole.name;
+        this.settings = whole.settings;
+        this.bounds = whole.bounds;
+        this.lines = part;
+        candidatesByStep.putAll(whole.candidatesByStep);
+    }
+
+    public static boolean isSetting(String line) {
+        return StepSettings.KEYWORDS.contains(line.strip().split("\\s+")[0]);
+    }
+
     /**
      * Whether the text has a step, and nothing but steps, settings and comments.
      *
@@ -85,6 +100,15 @@ public final class StepFile {
      * @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long
      */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
+        StepFile file = parseDraft(name, bytes);
+        if (file.length() == 0) {
+            throw wrongLength(name, 0);
+        }
+        return file;
+    }
+
+    /** Like {@link #parse}, for a file that may have no step yet. */
+    public static StepFile parseDraft(String name, byte[] bytes) throws CexException {
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> lines = new ArrayList<>();
         for (Line line : StepFileLines.read(name, bytes)) {
@@ -104,15 +128,14 @@ public final class StepFile {
                 lines.add(WrittenStep.parse(firstLineNumber(line), keyword, words));
             }
         }
-        if (lines.isEmpty() || lines.size() > CexLimits.MAX_STEPS) {
-            throw new CexException(
-                    name,
-                    /* line= */ 1,
-                    /* column= */ 1,
-                    /* found= */ lines.size() + " steps",
-                    /* expected= */ "1 to " + CexLimits.MAX_STEPS);
+        if (lines.size() > CexLimits.MAX_STEPS) {
+            throw wrongLength(name, lines.size());
         }
         return new StepFile(name, settings, lines);
+    }
+
+    private static CexException wrongLength(String name, int steps) {
+        return new CexException(name, /* line= */ 1, /* column= */ 1, steps + " steps", "1 to " + CexLimits.MAX_STEPS);
     }
 
     /** A long line may be wrapped over several lines of the file. Errors give the number of the first. */
@@ -134,6 +157,38 @@ public final class StepFile {
         return bounds.withProfile(design.adaptProfile(bounds.profile()));
     }
 
+    /** The file's machine, with the sizes that the file leaves open taken from {@code wanted} if they fit. */
+    public Bounds boundsLike(Bounds wanted) {
+        try {
+            return settings.boundsLike(wanted).withProfile(wanted.profile());
+        } catch (CexException _) {
+            return bounds.withProfile(wanted.profile());
+        }
+    }
+
+    /** The line to add for a machine from {@link #boundsLike}. Empty if the file leaves no size open. */
+    public List<String> settingsFor(Bounds wanted) {
+        List<String> sizes = settings.openSizesOf(wanted);
+        return sizes.isEmpty() ? List.of() : List.of("bounds " + String.join(" ", sizes));
+    }
+
+    /** Whether the file's release of Linux has this step. */
+    public boolean allows(Op op) {
+        LinuxRelease release = settings.release();
+        return release == null || release.supports(op);
+    }
+
+    /** The number of steps and {@code finish} lines. */
+    public int length() {
+        return lines.size();
+    }
+
+    /** The lines above this one, on the machine of the whole file. */
+    public StepFile above(int line) {
+        return new StepFile(
+                this, lines.stream().filter(written -> written.line() < line).toList());
+    }
+
     /**
      * Begins a run on the file's machine.
      *
@@ -152,7 +207,7 @@ public final class StepFile {
      * Takes the file's steps in a run that has just begun. Stops early if the design differs from the specification, or
      * if a step does not give its expected result.
      *
-     * @throws BadInput if a step is not possible, and the file does not expect that rejection
+     * @throws BadLine if a step is not possible, and the file does not expect that rejection
      */
     public LineResults runIn(LiveRun run) {
         StepFileExecution execution = new StepFileExecution(name, settings.release(), run);
@@ -165,6 +220,7 @@ public final class StepFile {
             } else {
                 execution.finish();
             }
+            execution.results().lineEnded(line.line(), run.ops().size());
         }
         return execution.results();
     }

@@ -53,7 +53,7 @@ final class StepFileExecution {
      * Runs one step.
      *
      * @param candidates the ways in which the step's omitted arguments can be filled in
-     * @throws BadInput if the step is not possible, unless its line expects that very rejection
+     * @throws BadLine if the step is not possible, unless its line expects that very rejection
      */
     void take(WrittenStep step, StepCandidates candidates) {
         Machine before = run.machine();
@@ -90,27 +90,21 @@ final class StepFileExecution {
         if (advice == null) {
             throw impossible(step, problem);
         }
-        throw new BadInput(List.of(place(step) + problem, place(step) + advice));
+        throw new BadLine(file, step.line(), List.of(problem, advice));
     }
 
     /** A {@link Raced} step includes an access by another CPU, which must be possible too. */
     private void requirePossibleRace(WrittenStep step, Op op) {
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
-            throw new BadInput(
-                    place(step)
-                            + "this race cannot happen; it needs a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
+            String problem = "this race cannot happen; it needs a PTE of a running process, "
+                    + "and for a load or store a CPU that manages the dirty bit";
+            throw new BadLine(file, step.line(), List.of(problem));
         }
     }
 
     /** The error for a step that cannot run. It also lists the steps that are possible in the current state. */
-    private BadInput impossible(WrittenStep step, String reason) {
+    private BadLine impossible(WrittenStep step, String reason) {
         List<String> possible = StepSuggestions.possibleSteps(run.machine(), this::existsInRelease);
-        return new BadInput(
-                List.of(place(step) + reason, place(step) + "possible here: " + String.join(", ", possible)));
-    }
-
-    /** The start of an error message, such as {@code "swap.steps:7: "}. */
-    private String place(WrittenStep step) {
-        return file + ":" + step.line() + ": ";
+        return new BadLine(file, step.line(), List.of(reason, "possible here: " + String.join(", ", possible)));
     }
 }

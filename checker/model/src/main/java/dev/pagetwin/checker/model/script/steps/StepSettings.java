@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import java.util.stream.Stream;
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexPrinter;
@@ -83,7 +84,22 @@ final class StepSettings {
      * inferred from the steps, and the options have their defaults.
      */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
-        Map<String, String> defaults = defaultValues(lines);
+        return boundsWithDefaults(defaultValues(lines));
+    }
+
+    /** Takes the sizes that the file leaves open from {@code wanted}. */
+    Bounds boundsLike(Bounds wanted) throws CexException {
+        return boundsWithDefaults(sizesAndOptionsOf(preset == null ? wanted : preset.bounds()));
+    }
+
+    /** The sizes of a machine that the file leaves open, each as {@code key=value}. */
+    List<String> openSizesOf(Bounds bounds) {
+        return Stream.of(CexPrinter.formatBounds(bounds).split(" "))
+                .filter(pair -> preset == null && !givenSizes.containsKey(pair.split("=")[0]))
+                .toList();
+    }
+
+    private Bounds boundsWithDefaults(Map<String, String> defaults) throws CexException {
         WordCursor profileLine = SettingsText.lineWithDefaults(file, ProfileReader.KEYS, givenOptions, defaults);
         Profile profile = ProfileReader.read(profileLine);
         WordCursor boundsLine = SettingsText.lineWithDefaults(file, BoundsReader.SIZE_KEYS, givenSizes, defaults);

@@ -13,29 +13,14 @@ import dev.pagetwin.checker.model.twin.NotApplicable;
  * @param transcript empty if the run has failed
  */
 public record TakenSteps(LiveRun run, LineResults lines, String transcript) {
-    /** @throws BadInput if the file is malformed, does not suit the design, or has a step that is not possible */
-    public static TakenSteps parseAndRun(String name, byte[] bytes, Design design, Compare compare) {
-        try {
-            return parseAndRunIfApplicable(name, bytes, design, compare);
-        } catch (NotApplicable reason) {
-            throw new BadInput(name + ": " + reason.getMessage());
-        }
-    }
-
     /**
      * @throws NotApplicable if the file does not suit the design
-     * @throws BadInput if the file is malformed, or has a step that is not possible
+     * @throws BadLine if a step is not possible
      */
-    public static TakenSteps parseAndRunIfApplicable(String name, byte[] bytes, Design design, Compare compare)
-            throws NotApplicable {
-        try {
-            StepFile file = StepFile.parse(name, bytes);
-            LiveRun run = file.boot(design, compare);
-            Transcript transcript = Transcript.startRecording(run);
-            LineResults lines = file.runIn(run);
-            return new TakenSteps(run, lines, run.hasFailed() ? "" : transcript.stopAndGetText());
-        } catch (CexException e) {
-            throw new BadInput(String.valueOf(e.getMessage()).lines().toList());
-        }
+    public static TakenSteps of(StepFile file, Design design, Compare compare) throws NotApplicable {
+        LiveRun run = file.boot(design, compare);
+        Transcript transcript = Transcript.startRecording(run);
+        LineResults lines = file.runIn(run);
+        return new TakenSteps(run, lines, run.hasFailed() ? "" : transcript.stopAndGetText());
     }
 }

@@ -50,22 +50,29 @@ public final class Transcript {
         text.append(settingsOf(twin.machine().bounds()));
     }
 
-    private static String settingsOf(Bounds bounds) {
+    /** The {@code bounds} and {@code profile} lines of a machine. */
+    public static String settingsOf(Bounds bounds) {
         return "bounds " + CexPrinter.formatBounds(bounds) + "\nprofile " + CexPrinter.formatProfile(bounds.profile())
                 + "\n";
     }
 
     /** A step file with the steps of a run, whose last line expects {@code claimed}. */
     public static String withClaim(Bounds bounds, Run run, Result claimed) {
-        StringBuilder file = new StringBuilder(settingsOf(bounds));
-        int last = run.ops().size() - 1;
-        for (int i = 0; i < last; i++) {
+        List<String> lines = new ArrayList<>(linesOf(run, /* from= */ 0));
+        lines.set(lines.size() - 1, OpText.of(run.ops().getLast()) + " = " + claimed.text());
+        return settingsOf(bounds) + String.join("\n", lines) + "\n";
+    }
+
+    /** The steps of a run from this index on, as lines of a step file. */
+    public static List<String> linesOf(Run run, int from) {
+        List<String> lines = new ArrayList<>();
+        for (int i = from; i < run.ops().size(); i++) {
             // A step file must announce a rejection.
             Result result = run.results().get(i);
             String expectation = result instanceof Result.Rejected ? " = " + result.text() : "";
-            file.append(OpText.of(run.ops().get(i)) + expectation + "\n");
+            lines.add(OpText.of(run.ops().get(i)) + expectation);
         }
-        return file + OpText.of(run.ops().get(last)) + " = " + claimed.text() + "\n";
+        return lines;
     }
 
     /** Records each step of a run that has just begun, until {@link #stopAndGetText} is called. */

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.common.text.Suggestion;
+import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.ArrayList;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexStepReader;
 import dev.pagetwin.checker.model.cex.Word;
@@ -86,6 +89,11 @@ record WrittenStep(
         try {
             return CexStepReader.parseOpKind(name);
         } catch (CexException unknown) {
+            List<String> words = new ArrayList<>(Ops.KINDS.stream().map(OpKind::name).toList());
+            words.add(FinishKeyword.WORD);
+            if (FinishKeyword.WORD.equals(Suggestion.closestName(name.text(), words))) {
+                throw name.unexpected("an operation: " + FinishKeyword.WORD + "?");
+            }
             throw name.mistake(unknown.problem()
                     + " (each line is one step of pagetwin list ops; a whole call belongs in a litmus test)");
         }

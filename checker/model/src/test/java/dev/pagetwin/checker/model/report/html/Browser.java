@@ -251,6 +251,14 @@ public final class Browser implements AutoCloseable {
 
     /** Clicks the middle of the first element that a selector finds, with the mouse. */
     public void click(String selector) {
+        click(selector, 1);
+    }
+
+    public void doubleClick(String selector) {
+        click(selector, 2);
+    }
+
+    private void click(String selector, int times) {
         JsonObject box =
                 eval("(e => { e.scrollIntoView({block: 'center', inline: 'center'}); return e.getBoundingClientRect().toJSON(); })"
                                 + "(document.querySelector(" + quoted(selector) + "))")
@@ -259,10 +267,12 @@ public final class Browser implements AutoCloseable {
         event.addProperty("x", box.get("x").getAsDouble() + box.get("width").getAsDouble() / 2);
         event.addProperty("y", box.get("y").getAsDouble() + box.get("height").getAsDouble() / 2);
         event.addProperty("button", "left");
-        event.addProperty("clickCount", 1);
-        for (String type : List.of("mousePressed", "mouseReleased")) {
-            event.addProperty("type", type);
-            call("Input.dispatchMouseEvent", event.toString());
+        for (int count = 1; count <= times; count++) {
+            event.addProperty("clickCount", count);
+            for (String type : List.of("mousePressed", "mouseReleased")) {
+                event.addProperty("type", type);
+                call("Input.dispatchMouseEvent", event.toString());
+            }
         }
     }
 

@@ -47,10 +47,10 @@ record WholeCall(Call call) implements Moves.Move {
      */
     private static final Pattern VALUE_IN_STEP_NOTATION = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
-    /** Whether a line begins with the name of a call. */
+    /** Whether a line begins with the name of a call. A result or a comment makes it a line of a step file. */
     static boolean isCall(String line) {
         String name = firstWord(line);
-        return Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
+        return !line.contains(" = ") && !line.contains("#") && Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
     }
 
     /**

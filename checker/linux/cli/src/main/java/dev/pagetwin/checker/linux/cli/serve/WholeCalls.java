@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
+import dev.pagetwin.checker.cli.serve.Position;
+import dev.pagetwin.checker.common.stop.Stop;
+import java.util.function.Consumer;
 import dev.pagetwin.checker.cli.serve.Moves;
 import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.cli.serve.ServedModel;
@@ -59,11 +62,6 @@ public final class WholeCalls implements Moves {
     }
 
     @Override
-    public String noun() {
-        return "call";
-    }
-
-    @Override
     public @Nullable Move parse(String line, SelectedPage selected) {
         return WholeCall.isCall(line) ? WholeCall.parse(line, selected) : null;
     }
@@ -78,7 +76,11 @@ public final class WholeCalls implements Moves {
     }
 
     @Override
-    public List<Move> movesToSearch(SelectedPage selected) {
+    public SearchResult search(Position here, SelectedPage selected, Consumer<String> progress, Stop stop) {
+        return new CallSearch(here, selected, this::callsToSearch, progress, stop).run();
+    }
+
+    private List<Move> callsToSearch(SelectedPage selected) {
         List<Move> calls = new ArrayList<>();
         for (Va va : selected.nearbyAddresses()) {
             for (MmId mm : selected.machine().mms().keys()) {

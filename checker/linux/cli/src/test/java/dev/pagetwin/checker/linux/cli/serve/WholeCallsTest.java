@@ -58,6 +58,12 @@ class WholeCallsTest {
     }
 
     @Test
+    void aLineWithAResultIsAStep() {
+        assertThatThrownBy(() -> open(null).type("mmap mte=yes", "stg tag=7", "ldg = 3"))
+                .hasMessageContaining("gives 7, expected 3");
+    }
+
+    @Test
     void aCallActsOnTheChosenPage() {
         LivePage page = open(null).type("mmap va=1 mte=yes", "fork").typeOn("B v1", "stg tag=a");
         assertThat(page.steps()).endsWith("stg mm=B va=v1 granule=0 tag=a");

@@ -1,0 +1,131 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import java.nio.file.Path;
+import java.util.List;
+import org.jsoup.Jsoup;
+import org.jsoup.nodes.Document;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PageRunTest {
+    private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
+
+    private static ServedModel model(Path file) {
+        return ServedModelLoader.openFile(file, null, Compare.STATE);
+    }
+
+    private static LivePage open(Path file, String... lines) {
+        return new LivePage(model(file)).type(lines);
+    }
+
+    private static LivePage withText(ServedModel model, String lines) {
+        StepText text = StepText.of(lines.replace("; ", "\n"));
+        return new LivePage(new ServedModel(model.design(), model.bug(), model.compare(), text, Moves.NONE));
+    }
+
+    @Test
+    void everyOfferCanBeTakenAndEveryRefusalIsRefused() {
+        ServedModel empty = model(null);
+        String start = empty.opened().text()
+                + "mmap mte=yes; fault; reclaim.add-to-swap; reclaim.unmap; finish; fork; finish; munmap mm=B";
+        assertThat(withText(empty, start).offers())
+                .isNotEmpty()
+                .allSatisfy(offer -> withText(empty, start).type(offer));
+        assertThat(withText(empty, start).refusals())
+                .isNotEmpty()
+                .allSatisfy(refusal -> assertThatThrownBy(() -> withText(empty, start).type(refusal.split(" is not")[0]))
+                        .hasMessageContaining(refusal.split(" is not possible")[1]));
+    }
+
+    @Test
+    void aFileWithoutBoundsIsOfferedStepsThatNeedALargerMachine() {
+        Path file = EXAMPLES.resolve("swapoff.steps");
+        assertThat(open(file).offers())
+                .contains("fork mm=A child=B")
+                .allSatisfy(offer -> open(file, offer));
+    }
+
+    @Test
+    void everyOperationHasAnActor() {
+        Bounds bounds = open(null).run().bounds();
+        for (OpKind kind : Ops.KINDS) {
+            Op op = kind.make(
+                    kind.args().stream().map(arg -> arg.domain(bounds).get(0)).toList());
+            assertThat(StepActors.ofStep(op)).isNotEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        unuze                          | found 'unuze', expected an operation: unuse?
+        finsh                          | found 'finsh', expected an operation: finish?
+        fault va=v99                   | found 'v99', expected v0 to v11
+        fault                          | is not possible: a page of the range has no VMA
+        fork.begin                     | write 'fork' for fork.begin
+        hibernate                      | a whole call belongs in a litmus test
+        mmap mte=yes; stg tag=7        | add 'fault' before this step
+        mmap; fault; fork; munmap      | in progress: A forking; add 'finish' before this step
+        """)
+    void aBadLineGetsItsReason(String lines, String reason) {
+        assertThatThrownBy(() -> open(null, lines.split("; ")))
+                .isInstanceOf(BadInput.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
+    void onlyAPageThatTheUserHasChosenIsWrittenIntoALine() {
+        LivePage page = open(null, "fork", "mmap mm=B va=1 mte=yes", "mmap")
+                .typeOn("B v1", "fault # va=v3")
+                .typeOn("B v1", "ldg = 0")
+                .typeOn("B v1", "munmap va=2");
+        assertThat(page.run().text().lines())
+                .endsWith("mmap", "fault mm=B va=v1 # va=v3", "ldg mm=B va=v1 = 0", "munmap mm=B va=2");
+    }
+
+    @Test
+    void theCleanupsFailureIsTheVerdict() {
+        LivePage page = new LivePage(model(Path.of("swap-range-free-forgets-invalidate")), 6);
+        Document html = Jsoup.parse(ServedPages.mainPage(page.run(), 0));
+        assertThat(html.select("h1[data-verdict]").attr("data-verdict")).isEqualTo("FAIL");
+        assertThat(html.select("#lines .marked")).singleElement().matches(item -> item.hasClass("substep"));
+    }
+
+    @Test
+    void theSearchKeepsThePagesStepsAndAddsFew() {
+        LivePage page = withText(model(Path.of("unuse-forgets-restore")), "mmap mte=yes; fault; stg tag=7 # mine");
+        assertThat(page.search()).last().asString().startsWith("The search has found a failure");
+        assertThat(page.run().text().lines()).containsSequence("mmap mte=yes", "fault", "stg tag=7 # mine");
+        assertThat(page.run().cex()).isNotNull();
+        assertThat(page.steps()).hasSizeLessThan(15);
+    }
+
+    @Test
+    void aSearchThatFindsNothingNamesItsBudgetAndTheCommand() {
+        Moves.SearchResult result = RandomContinuations.search(open(null).end(), 200, _ -> {}, Stop.NEVER);
+        assertThat(result.failure()).isNull();
+        assertThat(result.message()).contains("budget of 200 steps has ended").endsWith("run: pagetwin check");
+    }
+
+    @Test
+    @Tag("slow")
+    void everySeededBugFailsAsAStepFile() {
+        for (SeededBug bug : SeededBugs.ALL) {
+            PageRun run = open(Path.of(bug.id())).run();
+            assertThat(run.cex()).as("%s: %s", bug.id(), run.headline()).isNotNull();
+        }
+    }
+}
