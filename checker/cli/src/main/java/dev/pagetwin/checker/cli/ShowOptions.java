@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.serve.DesignVersions;
-import dev.pagetwin.checker.cli.serve.StepServer;
-import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
+import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.function.Function;

@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param file the part of the text that can be read
  * @param run includes the cleanup only if that fails
  * @param cex null unless the design leaves the specification
- * @param stop null if the run gets through all lines
+ * @param marks the run ends at the first. A malformed line below it has a mark too
  */
 record PageRun(
         ServedModel model,
@@ -39,7 +39,7 @@ record PageRun(
         Run run,
         LineResults lines,
         @Nullable Counterexample cex,
-        @Nullable MarkedLine stop,
+        List<MarkedLine> marks,
         Headline headline) {
     static final String FILE_NAME = "by-hand" + StepFile.EXTENSION;
 
@@ -72,12 +72,19 @@ record PageRun(
      */
     static PageRun of(ServedModel model, StepText text) {
         try {
-            return ofReadable(model, text, StepFile.parseDraft(FILE_NAME, text.text().getBytes(UTF_8)));
+            return ofReadable(
+                    model, text, StepFile.parseDraft(FILE_NAME, text.text().getBytes(UTF_8)));
         } catch (CexException e) {
-            if (e.line() > text.size()) {
-                throw new BadLine(e);
-            }
-            return of(model, text.above(e.line())).refusing(text, new BadLine(e), "malformed");
+            return ofMalformed(model, text, new BadLine(e));
+        }
+    }
+
+    private static PageRun ofMalformed(ServedModel model, StepText text, BadLine malformed) {
+        try {
+            return of(model, text.above(malformed.line())).refusing(text, malformed, "malformed");
+        } catch (Skipped | Unsupported _) {
+            // replay would not get that far.
+            throw malformed;
         }
     }
 
@@ -101,11 +108,12 @@ record PageRun(
         ServedModel.requireFewSteps(agreed.run().ops().size(), agreed.bounds());
         LineResults lines = agreed.taken().lines();
         LineResults.WrongResult wrong = lines.wrongResult();
-        MarkedLine stop = wrong == null ? null : new MarkedLine(wrong.line(), "fails", List.of(wrong.signature()));
+        List<MarkedLine> marks =
+                wrong == null ? List.of() : List.of(new MarkedLine(wrong.line(), "fails", List.of(wrong.signature())));
         Headline headline = file.length() == 0
                 ? new Headline("", "No steps yet", List.of())
                 : Headline.of(agreed.reasons(model.design()));
-        return new PageRun(model, text, file, agreed.run(), lines, /* cex= */ null, stop, headline);
+        return new PageRun(model, text, file, agreed.run(), lines, /* cex= */ null, marks, headline);
     }
 
     private static PageRun ofDiverged(
@@ -114,12 +122,12 @@ record PageRun(
         Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                 model.design(), model.compare(), model.bug(), diverged.bounds(), run);
         Headline headline = Headline.of(List.of(FailureResults.resultWithoutFile(cex)));
-        MarkedLine stop = IntStream.rangeClosed(1, text.size())
+        List<MarkedLine> marks = IntStream.rangeClosed(1, text.size())
                 .filter(line -> diverged.lines().stepsAfter(line) >= run.ops().size())
                 .mapToObj(line -> new MarkedLine(line, "fails", List.of()))
-                .findFirst()
-                .orElse(null);
-        return new PageRun(model, text, file, run, diverged.lines(), withWhyOfSeededBug(cex), stop, headline);
+                .limit(1)
+                .toList();
+        return new PageRun(model, text, file, run, diverged.lines(), withWhyOfSeededBug(cex), marks, headline);
     }
 
     private static Counterexample withWhyOfSeededBug(Counterexample cex) {
@@ -139,9 +147,13 @@ record PageRun(
         MarkedLine marked = new MarkedLine(bad.line(), badge, bad.problem());
         Headline refusal = new Headline(
                 Headline.ERROR, "line " + bad.line() + ": " + bad.problem().getFirst(), List.of());
-        return stop == null
-                ? new PageRun(model, whole, file, ownSteps, lines, /* cex= */ null, marked, refusal)
-                : new PageRun(model, whole, file, run, lines, cex, stop, refusal);
+        return marks.isEmpty()
+                ? new PageRun(model, whole, file, ownSteps, lines, /* cex= */ null, List.of(marked), refusal)
+                : new PageRun(model, whole, file, run, lines, cex, List.of(marks.getFirst(), marked), refusal);
+    }
+
+    boolean endsAbove(int line) {
+        return !marks.isEmpty() && marks.getFirst().line() < line;
     }
 
     Bounds bounds() {
@@ -155,7 +167,7 @@ record PageRun(
     /** Null if the run ends at this line or above it. */
     @Nullable
     Position positionAfter(int line) {
-        if (stop != null && stop.line() <= line) {
+        if (endsAbove(line + 1)) {
             return null;
         }
         List<Op> steps = run.ops().subList(0, stepsAfter(line));

@@ -61,7 +61,7 @@ final class RandomContinuations {
     private static Run shrink(Position here, Run failed, Stop stop) {
         Trial trial = added -> {
             Run run = here.followedBy(added).recorded();
-            int from = here.steps().size();
+            int from = Math.min(here.steps().size(), run.ops().size());
             return new Run(
                     here.addedTo(run.ops()),
                     run.results().subList(from, run.results().size()),

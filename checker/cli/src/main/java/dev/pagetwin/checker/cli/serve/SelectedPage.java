@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;

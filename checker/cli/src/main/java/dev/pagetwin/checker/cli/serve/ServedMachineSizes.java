@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;

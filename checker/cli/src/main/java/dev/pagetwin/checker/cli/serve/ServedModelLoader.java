@@ -120,7 +120,8 @@ public final class ServedModelLoader {
         Bounds roomy =
                 ServedMachineSizes.largerIfSameRun(bounds, ServedMachineSizes.enlarge(bounds), design, compare, ops);
         Run run = Run.of(roomy, design, compare, ops);
-        List<String> lines = new ArrayList<>(Transcript.settingsOf(roomy).lines().toList());
+        List<String> lines =
+                new ArrayList<>(Transcript.settingsOf(roomy).lines().toList());
         lines.addAll(Transcript.linesOf(run, /* from= */ 0));
         ops.stream().limit(stepsToKeep).skip(run.ops().size()).map(OpText::of).forEach(lines::add);
         return new StepText(lines);

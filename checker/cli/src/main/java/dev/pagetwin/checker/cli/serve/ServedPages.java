@@ -128,19 +128,21 @@ final class ServedPages {
         String code = text.split("#", 2)[0];
         int before = page.stepsAfter(line - 1);
         int after = page.stepsAfter(line);
-        boolean isFinish = code.strip().endsWith(FinishKeyword.WORD) && !code.contains(".");
+        boolean isFinish = List.of(code.strip().split("\\s+")).contains(FinishKeyword.WORD);
         boolean takesStep = after > before && !isFinish;
         Result result = takesStep ? page.run().results().get(after - 1) : Result.OK;
         boolean showsResult = !result.equals(Result.OK) && !code.contains(" = ");
-        MarkedLine stop = page.stop();
-        MarkedLine mark = stop != null && stop.line() == line ? stop : new MarkedLine(line, "", List.of());
+        MarkedLine mark = page.marks().stream()
+                .filter(marked -> marked.line() == line)
+                .findFirst()
+                .orElse(new MarkedLine(line, "", List.of()));
         return new Row(
                 line,
                 text,
                 after,
                 takesStep,
                 showsResult ? result.text() : "",
-                /* isUnreached= */ stop != null && line > stop.line(),
+                /* isUnreached= */ page.endsAbove(line),
                 mark.badge(),
                 mark.reasons(),
                 isFinish ? substeps(page, before, after) : List.of());
@@ -175,7 +177,8 @@ final class ServedPages {
             values.put(
                     "pages",
                     SelectedPage.allPages(selected.machine()).stream()
-                            .map(other -> new PageChoice(other.name(), other.name().equals(page)))
+                            .map(other ->
+                                    new PageChoice(other.name(), other.name().equals(page)))
                             .toList());
             values.put("unfinished", String.join(", ", Finishing.unfinished(selected.machine())));
             values.put("next", NextSteps.buildMenu(here, selected, moves));

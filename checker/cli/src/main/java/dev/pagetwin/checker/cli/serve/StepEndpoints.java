@@ -80,7 +80,8 @@ final class StepEndpoints {
             case "change" -> redirect(exchange, Edits.change(address));
             case "remove" -> redirect(exchange, Edits.remove(address));
             case "search" -> search(exchange, address);
-            case "download" -> download(exchange, PageRun.FILE_NAME, address.steps().text());
+            case "download" ->
+                download(exchange, PageRun.FILE_NAME, address.steps().text());
             case "counterexample" -> downloadCounterexample(exchange, run(address.steps()));
             case "version" -> send(exchange, HTTP_OK, PLAIN_TEXT, String.valueOf(versions.version()));
             case "controls.js" ->
@@ -165,7 +166,7 @@ final class StepEndpoints {
 
     /**
      * Streams lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
-     * cancels by closing the connection, which makes the next write fail.
+     * cancels by closing the connection. Only a write notices that, so there are empty lines too.
      */
     private void search(HttpExchange exchange, Address address) throws IOException {
         int version = versions.version();
@@ -178,7 +179,10 @@ final class StepEndpoints {
         PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
         try {
             sendHeaders(exchange, HTTP_OK, PLAIN_TEXT, /* length= */ 0);
-            Stop cancelled = lines::checkError;
+            Stop cancelled = () -> {
+                lines.println();
+                return lines.checkError();
+            };
             SearchResult result = Watchdog.watch(() -> model.moves()
                     .search(here, here.select(address.page()), text -> lines.println("progress " + text), cancelled));
             if (versions.version() != version) {

@@ -90,9 +90,9 @@
       if (isStale()) {
         enqueue(async () => {
           if (!isStale()) return;
-          say("The design was saved. Running it.");
+          say("Loading the saved design");
           await load(address(""), false);
-          say("The design was saved, and this is its new run.");
+          say("The page shows the design as it was saved.");
         });
         await lastAction;
       }

@@ -54,9 +54,10 @@ public final class LivePage {
     /** @throws BadInput if the page then marks a line with a reason */
     public LivePage typeOn(String page, String line) {
         goTo(Edits.insert(new Address(text, text.size(), page, line), model.moves(), this::run));
-        PageRun.MarkedLine stop = run().stop();
-        if (stop != null && !stop.reasons().isEmpty()) {
-            throw new BadInput(stop.reasons());
+        for (PageRun.MarkedLine mark : run().marks()) {
+            if (!mark.reasons().isEmpty()) {
+                throw new BadInput(mark.reasons());
+            }
         }
         return this;
     }

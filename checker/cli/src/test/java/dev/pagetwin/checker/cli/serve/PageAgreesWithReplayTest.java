@@ -127,8 +127,7 @@ class PageAgreesWithReplayTest {
                 return;
             }
             assertThat(verdict).as(download).isEqualTo("ERROR");
-            String[] lineAndReason =
-                    page.select("h1[data-verdict] span").text().split(": ", 2);
+            String[] lineAndReason = page.select("h1[data-verdict] span").text().split(": ", 2);
             assertThat(refusal).hasMessageContainingAll(lineAndReason[0].replace("line ", ".steps:"), lineAndReason[1]);
             return;
         }

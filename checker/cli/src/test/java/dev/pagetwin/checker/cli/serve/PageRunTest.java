@@ -13,7 +13,6 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.nio.file.Path;
-import java.util.List;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.junit.jupiter.api.Tag;
@@ -47,16 +46,15 @@ class PageRunTest {
                 .allSatisfy(offer -> withText(empty, start).type(offer));
         assertThat(withText(empty, start).refusals())
                 .isNotEmpty()
-                .allSatisfy(refusal -> assertThatThrownBy(() -> withText(empty, start).type(refusal.split(" is not")[0]))
+                .allSatisfy(refusal -> assertThatThrownBy(
+                                () -> withText(empty, start).type(refusal.split(" is not")[0]))
                         .hasMessageContaining(refusal.split(" is not possible")[1]));
     }
 
     @Test
     void aFileWithoutBoundsIsOfferedStepsThatNeedALargerMachine() {
         Path file = EXAMPLES.resolve("swapoff.steps");
-        assertThat(open(file).offers())
-                .contains("fork mm=A child=B")
-                .allSatisfy(offer -> open(file, offer));
+        assertThat(open(file).offers()).contains("fork mm=A child=B").allSatisfy(offer -> open(file, offer));
     }
 
     @Test
@@ -91,9 +89,17 @@ class PageRunTest {
         LivePage page = open(null, "fork", "mmap mm=B va=1 mte=yes", "mmap")
                 .typeOn("B v1", "fault # va=v3")
                 .typeOn("B v1", "ldg = 0")
-                .typeOn("B v1", "munmap va=2");
+                .typeOn("B v1", "mmap va=2");
         assertThat(page.run().text().lines())
-                .endsWith("mmap", "fault mm=B va=v1 # va=v3", "ldg mm=B va=v1 = 0", "munmap mm=B va=2");
+                .endsWith("mmap", "fault mm=B va=v1 # va=v3", "ldg mm=B va=v1 = 0", "mmap mm=B va=2");
+    }
+
+    @Test
+    void aMalformedLineBelowAFailureIsMarkedAndDecidesTheVerdict() {
+        PageRun run =
+                withText(model(null), "mmap mte=yes; fault; ldg = 3; finsh").run();
+        assertThat(run.marks()).extracting(PageRun.MarkedLine::badge).containsExactly("fails", "malformed");
+        assertThat(run.headline().verdict()).isEqualTo("ERROR");
     }
 
     @Test

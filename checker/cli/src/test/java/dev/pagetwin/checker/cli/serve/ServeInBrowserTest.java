@@ -247,8 +247,10 @@ class ServeInBrowserTest {
         enter("stg");
         assertThat(browser.text("#lines .marked")).contains("stg mm=A va=v5", "tag=");
         press("Delete");
-        enter("munmap", "finish", "ldg va=v0 = 7");
-        assertThat(lines()).contains("munmap mm=A va=v5");
+        enter("munmap");
+        assertThat(browser.text("#lines .marked")).contains("munmap mm=A va=v5", "is not possible");
+        press("Delete");
+        enter("ldg va=v0 = 7");
         assertThat(browser.text("h1")).startsWith("PASS");
     }
 
@@ -275,11 +277,11 @@ class ServeInBrowserTest {
     @Test
     void aDoubleClickIsOneStepAndOneEntryInTheHistory() throws Exception {
         serveSteps(List.of("mmap mte=yes", "fault"));
-        int entries = browser.eval("history.length").getAsInt();
+        int entries = browser.eval("navigation.entries().length").getAsInt();
         browser.doubleClick("#next [data-line^=ldg]");
         awaitIdle();
         assertThat(lines()).hasSize(3);
-        assertThat(browser.eval("history.length").getAsInt()).isEqualTo(entries + 1);
+        assertThat(browser.eval("navigation.entries().length").getAsInt()).isEqualTo(entries + 1);
     }
 
     @Test
@@ -314,6 +316,7 @@ class ServeInBrowserTest {
         Path file = download("#download-cex", ".cex");
         assertThat(file).content().contains("fork.copy-pte");
         assertThat(CliRun.of("replay", file).out()).contains("REPRODUCED");
-        assertThat(browser.requests()).allMatch(request -> request.startsWith(output.toString().split(" ")[1]));
+        assertThat(browser.requests())
+                .allMatch(request -> request.startsWith(output.toString().split(" ")[1]));
     }
 }

@@ -6,15 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
@@ -24,7 +19,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.junit.jupiter.api.AfterAll;
@@ -137,8 +131,7 @@ class StepServerTest {
                 .endsWith("expected at most 100000");
         assertThat(get("insert?steps=" + "x".repeat(Address.MAX_LENGTH - 3) + "&text=fork"))
                 .endsWith("expected at most 100000");
-        assertThat(get("next?steps=" + "swapon%0A".repeat(1001)))
-                .contains("found 1001 steps, expected at most 1000");
+        assertThat(get("next?steps=" + "swapon%0A".repeat(1001))).contains("found 1001 steps, expected at most 1000");
         assertThat(get("remove?steps=mmap&at=2")).endsWith("at: found '2', expected a line from 0 to 1");
     }
 

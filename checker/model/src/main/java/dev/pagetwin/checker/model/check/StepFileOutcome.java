@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.script.steps.BadLine;
-import dev.pagetwin.checker.model.script.steps.StepFile;
-import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.script.steps.LineResults;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.linux.cli;
 
-import java.util.function.Function;
-import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.ShowOptions;
 import dev.pagetwin.checker.cli.StepShow;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
@@ -23,6 +22,7 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.Map;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -22,7 +19,10 @@ import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

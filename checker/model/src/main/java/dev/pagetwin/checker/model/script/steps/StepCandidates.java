@@ -2,11 +2,8 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.CexTextRules;
-import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.Word;
-import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

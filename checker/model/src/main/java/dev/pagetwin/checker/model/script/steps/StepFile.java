@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.preset.LinuxRelease;
-import java.util.stream.Stream;
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexLimits;
 import dev.pagetwin.checker.model.cex.Line;
@@ -14,7 +10,9 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

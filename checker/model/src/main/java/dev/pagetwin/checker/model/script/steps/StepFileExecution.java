@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;

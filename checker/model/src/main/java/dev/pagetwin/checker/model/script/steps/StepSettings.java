@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import java.util.stream.Stream;
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexPrinter;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;

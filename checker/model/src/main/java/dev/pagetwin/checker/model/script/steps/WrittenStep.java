@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.common.text.Suggestion;
-import dev.pagetwin.spec.op.catalog.Ops;
-import java.util.ArrayList;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexStepReader;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.vma.Mprotect;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +89,8 @@ record WrittenStep(
         try {
             return CexStepReader.parseOpKind(name);
         } catch (CexException unknown) {
-            List<String> words = new ArrayList<>(Ops.KINDS.stream().map(OpKind::name).toList());
+            List<String> words =
+                    new ArrayList<>(Ops.KINDS.stream().map(OpKind::name).toList());
             words.add(FinishKeyword.WORD);
             if (FinishKeyword.WORD.equals(Suggestion.closestName(name.text(), words))) {
                 throw name.unexpected("an operation: " + FinishKeyword.WORD + "?");

@@ -73,8 +73,8 @@ final class CallSearch {
         }
         return new SearchResult(
                 failure,
-                "Near " + selected.name() + ", the nearest failure from step " + here.steps().size() + " is at step "
-                        + failure.ops().size() + ".");
+                "Near " + selected.name() + ", the nearest failure from step "
+                        + here.steps().size() + " is at step " + failure.ops().size() + ".");
     }
 
     private List<List<Op>> extend(List<List<Op>> frontier, boolean mayBeInterrupted) {
@@ -130,7 +130,8 @@ final class CallSearch {
             Cleanup.appendTo(run);
         }
         Run shortest = shortestFailure;
-        if (run.hasFailed() && (shortest == null || run.ops().size() < shortest.ops().size())) {
+        if (run.hasFailed()
+                && (shortest == null || run.ops().size() < shortest.ops().size())) {
             shortestFailure = run.recorded();
         }
     }

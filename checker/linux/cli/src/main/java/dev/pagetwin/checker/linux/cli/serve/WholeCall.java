@@ -50,7 +50,9 @@ record WholeCall(Call call) implements Moves.Move {
     /** Whether a line begins with the name of a call. A result or a comment makes it a line of a step file. */
     static boolean isCall(String line) {
         String name = firstWord(line);
-        return !line.contains(" = ") && !line.contains("#") && Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
+        return !line.contains(" = ")
+                && !line.contains("#")
+                && Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
     }
 
     /**

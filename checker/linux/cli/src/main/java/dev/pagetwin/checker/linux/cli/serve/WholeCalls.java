@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.linux.cli.serve;
 
-import dev.pagetwin.checker.cli.serve.Position;
-import dev.pagetwin.checker.common.stop.Stop;
-import java.util.function.Consumer;
 import dev.pagetwin.checker.cli.serve.Moves;
+import dev.pagetwin.checker.cli.serve.Position;
 import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.ServedModelLoader;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.LitmusFiles;
@@ -24,6 +23,7 @@ import dev.pagetwin.spec.state.Va;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
