@@ -3,12 +3,10 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.ServedModelLoader;
-import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -17,7 +15,6 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.FailureResults;
-import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.StepFileOutcome;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
@@ -118,9 +115,9 @@ public final class StepShow {
                 }
                 printComment(result.text());
             }
-            case StepFileOutcome.Diverged(Bounds bounds, Run run, _, _) -> {
+            case StepFileOutcome.Diverged diverged -> {
                 Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
-                                design, compare, /* bug= */ null, bounds, run)
+                                design, compare, /* bug= */ null, diverged.bounds(), diverged.run())
                         .withSource("hand-written steps");
                 String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
                 new CexShow(output, new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What a program adds to the live page. A <em>move</em> inserts several steps at once, such as a whole system call. */
+/** What a program adds to the live page. A move inserts several steps at once, such as a whole system call. */
 public interface Moves {
     Moves NONE = new Moves() {};
 

@@ -84,8 +84,14 @@ final class ServedPages {
     }
 
     private static Map<String, Object> valuesOf(Headline headline, List<Row> rows, int version) {
-        Map<String, Object> values = new HashMap<>(Map.of("headline", headline, "rows", rows, "version", version));
-        values.putAll(Map.of("replay", "", "hasCounterexample", false, "cleanup", List.of(), "hasNoRun", false));
+        Map<String, Object> values = new HashMap<>();
+        values.put("headline", headline);
+        values.put("rows", rows);
+        values.put("version", version);
+        values.put("replay", "");
+        values.put("hasCounterexample", false);
+        values.put("cleanup", List.of());
+        values.put("hasNoRun", false);
         return values;
     }
 
