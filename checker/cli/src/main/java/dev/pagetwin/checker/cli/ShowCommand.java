@@ -53,13 +53,9 @@ final class ShowCommand extends Command {
     /** @throws BadInput if the file is unreadable or malformed, or an output is not writable */
     @Override
     public Integer call() {
-        // In both branches, the selected design is null if the user has given no --design.
         if (outputs.serves()) {
-            // --serve: run a web server on which the user steps through the file.
             return outputs.serve(
-                    this,
-                    designs.loadIfSelected(),
-                    selected -> ServedModelLoader.openFile(file, selected, comparison.of(selected)));
+                    this, designs, selected -> ServedModelLoader.openFile(file, selected, comparison.of(selected)));
         }
         Path requiredFile = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(requiredFile);

@@ -3,12 +3,10 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.cli.serve.ServedModelLoader;
-import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -17,7 +15,6 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.FailureResults;
-import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.StepFileOutcome;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
@@ -58,20 +55,6 @@ public final class StepShow {
         Output.checkWritableFile("--itf", itf);
         this.command = command;
         this.output = new ShowOutput(command, html, itf, json);
-    }
-
-    /**
-     * Implements {@code show --serve}: runs the web server with which the user takes steps in a browser, until Ctrl-C.
-     * Returns the exit code.
-     */
-    public static int serve(Command command, ServedModel servedModel) {
-        try (StepServer server = StepServer.start(servedModel)) {
-            command.stopGracefullyOnSignal();
-            command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
-            command.out().flush();
-            server.serveUntil(command.stop());
-        }
-        return ExitCode.PASS;
     }
 
     /**
@@ -132,9 +115,9 @@ public final class StepShow {
                 }
                 printComment(result.text());
             }
-            case StepFileOutcome.Diverged(Bounds bounds, Run run, boolean _) -> {
+            case StepFileOutcome.Diverged diverged -> {
                 Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
-                                design, compare, /* bug= */ null, bounds, run)
+                                design, compare, /* bug= */ null, diverged.bounds(), diverged.run())
                         .withSource("hand-written steps");
                 String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
                 new CexShow(output, new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
@@ -152,10 +135,8 @@ public final class StepShow {
                     "--json: the steps of " + fileName
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
-        List<TestResult> tests = FileCheck.withUntestedParts(List.of(agreed.result()), design);
-        Verdict verdict = RunResult.verdictOf(tests);
-        List<TestResult> reasons =
-                tests.stream().filter(test -> test.verdict() == verdict).toList();
+        List<TestResult> reasons = agreed.reasons(design);
+        Verdict verdict = reasons.getFirst().verdict();
         String title = verdict == Verdict.PASS
                 ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
                 : reasons.getFirst().text();

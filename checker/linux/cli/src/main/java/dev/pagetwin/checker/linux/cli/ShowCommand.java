@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cli.StepShow;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.cli.serve.ServedModel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
@@ -21,6 +22,7 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -102,8 +104,10 @@ final class ShowCommand extends Command {
     /** Serves the interactive page, on which the user can take single steps of the model, or whole system calls. */
     private int serve() {
         rejectOptions("with --serve", "--c");
-        return outputs.serve(
-                this, selectedDesign(), design -> WholeCalls.openFile(fileArgument, design, comparison.of(design)));
+        Function<@Nullable Design, ServedModel> open =
+                design -> WholeCalls.openFile(fileArgument, design, comparison.of(design));
+        Design compiled = sources.compileIfGiven(designs);
+        return compiled == null ? outputs.serve(this, designs, open) : outputs.serve(this, compiled, open);
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */

@@ -19,7 +19,10 @@ import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -42,6 +45,7 @@ public final class LineResults {
 
     private final List<String> linesWithoutEffect = new ArrayList<>();
     private final List<String> linesWithErrno = new ArrayList<>();
+    private final NavigableMap<Integer, Integer> stepsAfterLine = new TreeMap<>();
     private @Nullable WrongResult wrongResult;
 
     /**
@@ -102,6 +106,16 @@ public final class LineResults {
             stripped = stripped.withMm(mm, withEmptyGhost);
         }
         return stripped;
+    }
+
+    void lineEnded(int line, int stepsSoFar) {
+        stepsAfterLine.put(line, stepsSoFar);
+    }
+
+    /** How many steps the lines up to this one have taken. */
+    public int stepsAfter(int line) {
+        Map.Entry<Integer, Integer> last = stepsAfterLine.floorEntry(line);
+        return last == null ? 0 : last.getValue();
     }
 
     public @Nullable WrongResult wrongResult() {
