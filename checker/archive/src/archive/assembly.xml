@@ -85,8 +85,8 @@
         <include>checker/linux/example/pom.xml</include>
         <include>checker/linux/example/*.gradle</include>
         <include>checker/linux/example/src/**</include>
+        <include>checker/linux/findings/*.md</include>
         <include>counterexamples/**</include>
-        <include>findings/*.md</include>
         <include>impl/*.md</include>
         <include>impl/src/main/**</include>
         <include>spec/*.md</include>
@@ -109,10 +109,10 @@
         <include>checker/linux/bench/**/*.sh</include>
         <include>checker/linux/bench/selftests/init</include>
         <include>checker/linux/docs/check-series</include>
-        <include>findings/**</include>
+        <include>checker/linux/findings/**</include>
       </includes>
       <excludes>
-        <exclude>findings/*.md</exclude>
+        <exclude>checker/linux/findings/*.md</exclude>
       </excludes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>

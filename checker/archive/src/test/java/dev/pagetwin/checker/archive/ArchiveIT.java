@@ -203,7 +203,7 @@ class ArchiveIT {
 
     @Test
     void theFindingsCanRun() {
-        assertThat(installed.resolve("findings/in-linux-6.1")).isExecutable();
+        assertThat(installed.resolve("checker/linux/findings/in-linux-6.1")).isExecutable();
     }
 
     @Test
