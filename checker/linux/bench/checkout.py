@@ -69,13 +69,7 @@ class Checkout:
         self.launcher = self.root / 'checker/pagetwin'
         if not os.access(self.launcher, os.X_OK):
             raise BadInput(f'--checkout {directory}: found no checker/pagetwin, expected a checkout of pagetwin')
-        self.counterexamples = [self.root / 'counterexamples']
-        if (for_kernels := self.root / 'checker/linux/counterexamples').is_dir():
-            self.program, self.tree_option = [self.launcher, 'linux'], '--tree'
-            self.counterexamples.append(for_kernels)
-        else:
-            # The spellings before version 4.0.0, which --checkout may name for a comparison.
-            self.program, self.tree_option = [self.launcher], '--linux'
+        self.counterexamples = [self.root / 'counterexamples', self.root / 'checker/linux/counterexamples']
         self.environment = os.environ | ({'PAGETWIN_KERNEL_CACHE': os.path.abspath(cache)} if cache else {})
         self.digest = self.hash_product()
         git = subprocess.run(['git', '-C', self.root, 'describe', '--always', '--abbrev=8', '--dirty'],
@@ -90,7 +84,7 @@ class Checkout:
 
     def build(self):
         """The launcher compiles pagetwin on first use, which is not part of any case."""
-        if code := subprocess.run([*self.program, '--version'], stdout=subprocess.DEVNULL).returncode:
+        if code := subprocess.run([self.launcher, 'linux', '--version'], stdout=subprocess.DEVNULL).returncode:
             raise BadInput(f'{self.launcher} --version: found exit code {code}, expected 0')
 
     def run(self, case, series, tree, options, directory, stop, fail_fast=True):
@@ -110,7 +104,7 @@ class Checkout:
             flags.append('--fail-fast')
         words += [flag for flag in flags if flag not in words]
         with open(stdin) as source, open(directory / 'stdout', 'w') as out, open(directory / 'stderr', 'w') as err:
-            usage = process.measure([*self.program, case.command, self.tree_option, tree, *words], stop, stdin=source,
+            usage = process.measure([self.launcher, 'linux', case.command, '--tree', tree, *words], stop, stdin=source,
                                     stdout=out, stderr=err, env=self.environment, cwd=directory if replay else None)
         output, errors = ((directory / name).read_text(errors='replace') for name in ('stdout', 'stderr'))
         verdict, reason = read_verdict(usage.code, output, errors)

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import java.util.stream.Stream;
 import dev.pagetwin.checker.cli.options.FileArguments;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
@@ -32,6 +33,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * exception into a short message on stderr and an {@link ExitCode}.
  */
 public final class Main {
+    private static final String LINUX = "linux";
+
     private Main() {}
 
     /** Runs a command and ends the program with its exit code. */
@@ -63,13 +66,10 @@ public final class Main {
         CommandLine parser =
                 configure(Commands.parser(root, args), root, args).setOut(out).setErr(err);
         try {
-            // Reject the syntax of an older version, and "pagetwin linux" if this jar was built without it.
-            String spellingError = OldSpellings.findError(
-                    List.of(args), parser.getSubcommands().keySet());
-            if (spellingError != null) {
-                err.println("pagetwin: " + Output.oneLine(spellingError));
-                Reports.writeWithoutResult(args, spellingError);
-                return ExitCode.BAD_INPUT;
+            if (asksForSecondProgram(args) && !parser.getSubcommands().containsKey(LINUX)) {
+                String problem = "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
+                Reports.writeWithoutResult(args, problem);
+                return reportError(root, err, new BadInput(problem));
             }
             int code = parser.execute(args);
             List<String> writeErrors = root.outputErrors();
@@ -88,11 +88,18 @@ public final class Main {
         }
     }
 
+    private static boolean asksForSecondProgram(String[] args) {
+        return Stream.of(args)
+                .filter(word -> !word.startsWith("-") && !word.equals("help"))
+                .limit(1)
+                .anyMatch(LINUX::equals);
+    }
+
     private static CommandLine configure(CommandLine parser, Pagetwin root, String[] args) {
         parser.setColorScheme(Help.defaultColorScheme(Terminal.usesColours() ? Help.Ansi.ON : Help.Ansi.OFF));
-        // If this jar was built without "pagetwin linux", the help still mentions it in a footer.
-        if (!parser.getSubcommands().containsKey(OldSpellings.LINUX)) {
-            parser.getCommandSpec().usageMessage().footer("", OldSpellings.LINUX_FOOTER);
+        // A checkout builds the second program at its first use.
+        if (!parser.getSubcommands().containsKey(LINUX)) {
+            parser.getCommandSpec().usageMessage().footer("", "To test Linux's own code, see pagetwin linux --help.");
         }
         parser.setUsageHelpWidth(Wrap.WIDTH);
         parser.setParameterExceptionHandler((e, _) -> {

@@ -2,6 +2,9 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
@@ -165,14 +168,28 @@ class TargetOptionsTest {
                         "--gdb");
     }
 
-    /** Otherwise a valid command line would be taken for an old spelling. */
+    @ParameterizedTest
+    @ValueSource(strings = {"linux", "linux check --tree .", "--quiet linux list calls", "help linux"})
+    void theSecondProgramIsSaidToBeMissing(String line) {
+        CliRun run = CliRun.of((Object[]) line.split(" "));
+        assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(run.err()).contains("this build lacks the second program").hasLineCount(1);
+    }
+
     @Test
-    void noDeclaredOptionIsSentToTheSecondProgram() {
-        CliRun.parser().getSubcommands().forEach((name, command) -> {
-            for (OptionSpec option : command.getCommandSpec().options()) {
-                assertThat(OldSpellings.findError(List.of(name, option.longestName()), Set.of()))
-                        .isNull();
-            }
-        });
+    void theHelpPointsAtTheSecondProgram() {
+        assertThat(CliRun.of("--help").out()).contains("see pagetwin linux --help");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"show", "replay", "shrink"})
+    void aFileOfTheSecondProgramIsSentThere(String command, @TempDir Path directory) throws IOException {
+        for (Path file : List.of(
+                Files.writeString(directory.resolve("a.cex"), "cex syscalls 1\n"),
+                Files.writeString(directory.resolve("a.litmus"), "mmap\n"))) {
+            CliRun run = CliRun.of(command, file);
+            assertThat(run.code()).as(run.toString()).isIn(ExitCode.BAD_INPUT, ExitCode.INCONCLUSIVE);
+            assertThat(run.words() + run.err()).contains("pagetwin linux");
+        }
     }
 }

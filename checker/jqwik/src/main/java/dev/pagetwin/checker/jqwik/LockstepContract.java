@@ -2,7 +2,6 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FileCheck;
@@ -208,11 +207,9 @@ public abstract class LockstepContract {
      * @throws TestAbortedException if all files are skipped
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a file cannot be read, or is malformed
-     * @throws CexException never from this implementation. The method declared it in version 2.0, and still declares it
-     *     so that overrides written for that version compile
      */
     @Example
-    public void fixedCounterexamplesPass() throws IOException, CexException {
+    public void fixedCounterexamplesPass() throws IOException {
         if (counterexamples().equals(DEFAULT_COUNTEREXAMPLES) && !Files.isDirectory(DEFAULT_COUNTEREXAMPLES)) {
             printNothingToRun(
                     "fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");

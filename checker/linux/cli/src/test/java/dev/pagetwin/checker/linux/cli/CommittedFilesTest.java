@@ -67,17 +67,6 @@ class CommittedFilesTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"show", "replay", "shrink"})
-    void theFirstProgramNamesTheCommandForAKernelsCounterexample(String command, @TempDir Path temp)
-            throws IOException {
-        Path file = Files.copy(SYSCALLS.resolve("swapoff-restores-no-tags.cex"), temp.resolve("a.cex"));
-        String error = "pagetwin: this has moved in version 4.0; run: pagetwin linux " + command + " " + file
-                + " --progress=none\n";
-
-        assertThat(CliRun.of(command, file)).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", error));
-    }
-
     @Test
     void everyQuestionOfAReviewHasOneLitmusTestWithClaims() {
         for (Review review : Review.ALL) {

@@ -178,6 +178,13 @@ public final class CexFiles {
             try {
                 return new CexFile(name, InputText.decode(bytes), Counterexamples.parse(name, bytes));
             } catch (CexException e) {
+                if (hasSuffix(name, ".litmus")) {
+                    throw new BadInput(name + ": a litmus test needs pagetwin linux run");
+                }
+                List<CexExcerpt> excerpts = excerpts();
+                if (!excerpts.isEmpty() && excerpts.stream().allMatch(CexExcerpt::hasSystemCalls)) {
+                    throw new BadInput(name + ": a kernel's counterexample needs pagetwin linux");
+                }
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
         }
