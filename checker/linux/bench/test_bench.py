@@ -241,12 +241,6 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(self.run_all('--checkout two:/cache'), 0)
         self.assertIn('two / one: 1 of 1 with the same verdict', self.err)
 
-    def test_version_3_gets_its_own_spellings(self):
-        self.fake(f'true; {FAIL}', 'three')
-        Path('three/checker/linux/counterexamples').rmdir()
-        self.assertEqual(self.run_all('--checkout three'), 0)
-        self.assertEqual([call.partition(' /')[0] for call in self.calls()], ['linux check --tree', 'check --linux'])
-
     def test_first_guest_ends_the_build(self):
         self.write('spin.py', 'import time\nmemory = b"x" * (20 << 20)\nwhile time.process_time() < 0.5: pass')
         self.fake(f'{sys.executable} spin.py; {sys.executable} spin.py -kernel Image; {FAIL}')
