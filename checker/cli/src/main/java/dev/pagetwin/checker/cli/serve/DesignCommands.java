@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.Designs;
@@ -33,10 +34,6 @@ final class DesignCommands {
                 ? List.of("--design", design.name())
                 : design.origin().loadArguments();
         String strict = compare == Compare.STATE && !words.isEmpty() ? " --strict" : "";
-        return words.stream().map(word -> " " + quoted(word)).collect(Collectors.joining()) + strict;
-    }
-
-    private static String quoted(String word) {
-        return word.matches("[\\w./:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        return words.stream().map(word -> " " + ReplayCommands.shellQuoted(word)).collect(Collectors.joining()) + strict;
     }
 }

@@ -65,7 +65,7 @@ public final class ServedModelLoader {
     /** @throws BadInput if the input is a litmus test or a kernel's counterexample, which have calls and no steps */
     public static void rejectKernelTests(CexFiles.Input input) {
         if (input.name().endsWith(".litmus")) {
-            throw new BadInput(input.name() + ": found a litmus test, expected a counterexample or a step file");
+            throw new BadInput(input.name() + ": a litmus test needs pagetwin linux show");
         }
         if (input.hasSystemCalls()) {
             throw new BadInput(input.name()

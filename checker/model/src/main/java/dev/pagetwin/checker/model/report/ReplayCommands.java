@@ -87,7 +87,7 @@ public final class ReplayCommands {
     }
 
     /** Quotes an argument for a POSIX shell, unless it has only harmless characters. */
-    private static String shellQuoted(Object argument) {
+    public static String shellQuoted(Object argument) {
         String word = argument.toString();
         boolean isHarmless = word.matches("[\\w./:@-]+");
         // An apostrophe cannot stand within single quotes. So a'b becomes 'a'\''b'.

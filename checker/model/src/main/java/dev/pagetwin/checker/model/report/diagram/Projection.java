@@ -229,28 +229,10 @@ public final class Projection {
         }
         for (Va va : block) {
             if (process.mapped(va) != null) {
-                return hasContBit(rawPtes, mm, va.index()) ? DiagramState.CONT_FOLDED : DiagramState.CONT_UNFOLDED;
+                long pte = rawPtes.getOrDefault(mm + " v" + va.index(), PteCodec.NONE);
+                return PteCodec.isCont(pte) ? DiagramState.CONT_FOLDED : DiagramState.CONT_UNFOLDED;
             }
         }
         return DiagramState.CONT_EMPTY;
-    }
-
-    /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
-    public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
-        int ptesPerBlock = snapshot.spec().machine().bounds().cont();
-        if (ptesPerBlock == 0) {
-            // The machine has no contpte.
-            return false;
-        }
-        int first = va.index() - va.index() % ptesPerBlock;
-        Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
-        long ptesWithCont = IntStream.range(first, first + ptesPerBlock)
-                .filter(vaIndex -> hasContBit(rawPtes, mm, vaIndex))
-                .count();
-        return ptesWithCont > 0 && ptesWithCont < ptesPerBlock;
-    }
-
-    private static boolean hasContBit(Map<String, Long> rawPtes, MmId mm, int vaIndex) {
-        return PteCodec.isCont(rawPtes.getOrDefault(mm + " v" + vaIndex, PteCodec.NONE));
     }
 }
