@@ -63,7 +63,11 @@ public record Counterexample(
      * @param op the operation
      * @param result the specification's result
      */
-    public record Step(Op op, Result result) {}
+    public record Step(Op op, Result result) {
+        public boolean wasInVain() {
+            return result instanceof Result.Failed || result instanceof Result.Rejected;
+        }
+    }
 
     /**
      * What a program would notice of the divergence.

@@ -278,8 +278,7 @@ public final class StepsText {
 
         String meaning(int number) {
             Counterexample.Step step = get(number);
-            boolean wasInVain = step.result() instanceof Result.Failed || step.result() instanceof Result.Rejected;
-            return (wasInVain ? "tried: " : "") + OpText.phrase(step.op());
+            return (step.wasInVain() ? "tried: " : "") + OpText.phrase(step.op());
         }
     }
 }

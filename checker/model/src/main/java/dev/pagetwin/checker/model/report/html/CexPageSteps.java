@@ -36,6 +36,7 @@ final class CexPageSteps {
     private static final class ListedStep {
         final Op op;
         final boolean fails;
+        boolean wasInVain;
 
         /** False if the step's hook calls are unknown, because a long run records them only for some steps. */
         final boolean areHooksRecorded;
@@ -86,6 +87,7 @@ final class CexPageSteps {
     void addOrdinaryStep(Counterexample.Step step) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ false);
         listed.result = resultText(step.result());
+        listed.wasInVain = step.wasInVain();
     }
 
     private void addFailingStep(Counterexample.Step step, Divergence failure) {
@@ -96,6 +98,7 @@ final class CexPageSteps {
         boolean isWrong = !found.equals(expected);
         listed.result = isWrong ? found : resultText(step.result());
         listed.expectedResult = isWrong ? expected : "";
+        listed.wasInVain = step.wasInVain() && !isWrong;
     }
 
     /** The page shows no result for a step that has simply succeeded. */
@@ -188,7 +191,7 @@ final class CexPageSteps {
         values.put("line", OpText.of(step.op));
         values.put("op", Ops.kindOf(step.op).name());
         values.put("args", OpText.briefArgs(step.op));
-        values.put("phrase", OpText.phrase(step.op));
+        values.put("phrase", (step.wasInVain ? "tried: " : "") + OpText.phrase(step.op));
         values.put("function", Ops.kindOf(step.op).kernelFunction());
         values.put("result", step.result);
         values.put("expectedResult", step.expectedResult);

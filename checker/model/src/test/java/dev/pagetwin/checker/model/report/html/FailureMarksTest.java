@@ -53,6 +53,14 @@ class FailureMarksTest {
         }
     }
 
+    @Test
+    void aStepThatHasFailedIsNotSaidToBeDone() throws Exception {
+        Counterexample cex = Pages.of("failed-unmap-leaks-swap-count");
+        Design design = Pages.design(cex);
+        assertThat(CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "").html())
+                .contains("5. tried: v0 of A is unmapped");
+    }
+
     /** A wrong result, a hang and an inconsistency need not leave a wrong value in any object. */
     private static boolean isWrongInTheLastState(Counterexample cex) {
         return cex.divergence().failure() == FailureClass.INVARIANT
