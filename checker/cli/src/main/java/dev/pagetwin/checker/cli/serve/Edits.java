@@ -38,10 +38,8 @@ final class Edits {
                 lines = expand(lines.getFirst().strip(), here, address.page(), moves);
             }
         }
-        int place = address.steps().placeFor(lines, address.at());
-        boolean isSettingAboveSelection = place < address.at();
-        int selected = (isSettingAboveSelection ? address.at() : place) + lines.size();
-        return address.urlOf(address.steps().insert(place, lines), selected);
+        StepText.Insertion inserted = address.steps().insertInOrder(address.at(), lines);
+        return address.urlOf(inserted.text(), inserted.lastAdded());
     }
 
     /** Spells out a move as its steps, or writes the chosen page into a step that names none. */
@@ -70,11 +68,11 @@ final class Edits {
     /** Inserts the steps that a search has found. */
     static String insertFailure(Address address, PageRun before, Position here, Run failure) {
         List<String> lines = Transcript.linesOf(failure, here.steps().size());
-        int place = address.steps().placeFor(lines, address.at());
-        StepText edited = address.steps().insert(place, lines);
+        StepText.Insertion inserted = address.steps().insertInOrder(address.at(), lines);
+        StepText edited = inserted.text();
         // The file may leave sizes open, and the failure may need those of the search.
         boolean failsAsItIs = PageRun.of(before.model(), edited).cex() != null;
         List<String> settings = failsAsItIs ? List.of() : before.file().settingsFor(here.bounds());
-        return address.urlOf(edited.insert(0, settings), place + lines.size() + settings.size());
+        return address.urlOf(edited.insert(0, settings), inserted.lastAdded() + settings.size());
     }
 }

@@ -152,6 +152,11 @@ record PageRun(
                 : new PageRun(model, whole, file, run, lines, cex, List.of(marks.getFirst(), marked), refusal);
     }
 
+    /** Whether {@code replay} of the text would miss the page's failure. */
+    boolean failsOnlyAsCounterexample() {
+        return cex != null && model.needsCounterexample() && !headline.verdict().equals(Headline.ERROR);
+    }
+
     boolean endsAbove(int line) {
         return !marks.isEmpty() && marks.getFirst().line() < line;
     }

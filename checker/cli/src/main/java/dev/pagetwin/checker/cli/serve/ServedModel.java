@@ -27,6 +27,11 @@ public record ServedModel(Design design, @Nullable String bug, Compare compare, 
         return new ServedModel(saved, bug, compare, opened, moves);
     }
 
+    /** Only a counterexample can name a seeded bug, or ask for the check of progress. */
+    boolean needsCounterexample() {
+        return bug != null || compare == Compare.PROGRESS;
+    }
+
     /** The most steps that a page may have, on a machine of this size. */
     public static int maxSteps(Bounds bounds) {
         return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.stateEntries(bounds));

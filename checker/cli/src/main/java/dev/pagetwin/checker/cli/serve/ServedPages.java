@@ -65,6 +65,7 @@ final class ServedPages {
         Map<String, Object> values = valuesOf(page.headline(), rows, version);
         values.put("replay", replay);
         values.put("hasCounterexample", cex != null);
+        values.put("needsCounterexample", page.failsOnlyAsCounterexample());
         values.put("cleanup", stepsAfterLastLine(page, recording));
         return withControls(report, values);
     }
@@ -90,6 +91,7 @@ final class ServedPages {
         values.put("version", version);
         values.put("replay", "");
         values.put("hasCounterexample", false);
+        values.put("needsCounterexample", false);
         values.put("cleanup", List.of());
         values.put("hasNoRun", false);
         return values;
@@ -118,8 +120,7 @@ final class ServedPages {
     private static String replayCommand(PageRun page) {
         ServedModel model = page.model();
         Counterexample cex = page.cex();
-        // Only a counterexample can name a seeded bug, or ask for the check of progress.
-        if (model.bug() != null || model.compare() == Compare.PROGRESS) {
+        if (model.needsCounterexample()) {
             return cex == null
                     ? ""
                     : ReplayCommands.forCexFile(cex, model.design(), cex.id() + Counterexamples.EXTENSION);

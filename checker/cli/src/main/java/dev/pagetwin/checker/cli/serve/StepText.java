@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.cli.serve;
 
-import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.script.steps.SettingLines;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -36,23 +36,43 @@ public record StepText(List<String> lines) {
         return new StepText(edited);
     }
 
-    /** The place for new lines that is nearest to {@code wanted}, given that settings come before steps. */
-    int placeFor(List<String> added, int wanted) {
-        int lastSetting = 0;
-        int beforeSteps = 0;
-        while (beforeSteps < size() && !isStep(lines.get(beforeSteps))) {
-            beforeSteps++;
-            if (StepFile.isSetting(lines.get(beforeSteps - 1))) {
-                lastSetting = beforeSteps;
-            }
+    /** @param lastAdded the line at which the next insertion continues */
+    record Insertion(StepText text, int lastAdded) {}
+
+    /** Inserts as near to {@code wanted} as settings before steps allow. New settings replace earlier values. */
+    Insertion insertInOrder(int wanted, List<String> rows) {
+        List<String> added = SettingLines.unwrapped(rows);
+        List<String> old = SettingLines.unwrapped(lines);
+        int place = added.stream().anyMatch(StepText::isStep) ? Math.max(wanted, lastSettingOf(old)) : wanted;
+        List<String> edited = withoutReplaced(old.subList(0, place), added);
+        for (String line : added) {
+            edited.add(SettingLines.isSetting(line) ? linesBeforeSteps(edited) : edited.size(), line);
         }
-        if (added.stream().anyMatch(StepText::isStep)) {
-            return Math.max(wanted, lastSetting);
+        int lastAdded = edited.size();
+        edited.addAll(withoutReplaced(old.subList(place, size()), added));
+        return new Insertion(new StepText(edited), lastAdded);
+    }
+
+    private static List<String> withoutReplaced(List<String> old, List<String> added) {
+        List<String> settings = added.stream().filter(SettingLines::isSetting).toList();
+        List<String> kept = new ArrayList<>();
+        old.forEach(line -> kept.addAll(SettingLines.withoutReplaced(line, settings)));
+        return kept;
+    }
+
+    private static int lastSettingOf(List<String> lines) {
+        int line = linesBeforeSteps(lines);
+        while (line > 0 && !SettingLines.isSetting(lines.get(line - 1))) {
+            line--;
         }
-        return added.stream().anyMatch(StepFile::isSetting) ? Math.min(wanted, beforeSteps) : wanted;
+        return line;
+    }
+
+    private static int linesBeforeSteps(List<String> lines) {
+        return (int) lines.stream().takeWhile(line -> !isStep(line)).count();
     }
 
     private static boolean isStep(String line) {
-        return !line.isBlank() && !line.strip().startsWith("#") && !StepFile.isSetting(line);
+        return !line.isBlank() && !line.strip().startsWith("#") && !SettingLines.isSetting(line);
     }
 }

@@ -104,11 +104,9 @@ final class RulePages {
         }
         sourceFiles.add(file);
         List<CodeHighlighter.Span> spans = CodeHighlighter.highlight(file, RuleSource.fileText(file));
-        pages.addFromTemplate(
-                "source/" + file + ".html",
-                /* template= */ "source",
-                /* title= */ file + ".java",
-                Map.of("spans", spans));
+        Link link = new Link(file + ".java", "source/" + file + ".html");
+        pages.addFromTemplate(link.address(), /* template= */ "source", link.text(), Map.of("spans", spans));
+        pages.addSourceToSearch(link, RuleSource.kernelNamesIn(file));
         spans.forEach(span -> addSource(span.file()));
     }
 }

@@ -3,9 +3,11 @@ package dev.pagetwin.checker.cli.site;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,6 +27,9 @@ record RuleSource(String file, String comment, String code) {
     /** The highlighter asks for a file at each call in the code, and a search of the class path is slow. */
     private static final Map<String, Optional<String>> TEXTS = new ConcurrentHashMap<>();
 
+    /** The kernel's names are in snake case, and the specification's own are not. */
+    private static final Pattern KERNEL_NAME = Pattern.compile("\\b_*[a-z][a-z0-9]*_\\w+");
+
     static RuleSource of(OpKind operation) {
         String file = operation.type().getNestHost().getSimpleName();
         String source = fileText(file);
@@ -43,6 +48,15 @@ record RuleSource(String file, String comment, String code) {
     /** The source of one of the specification's top-level classes, without its package and imports. */
     static String fileText(String file) {
         return findText(file).orElseThrow(() -> new IllegalStateException("no chapter has " + file + ".java"));
+    }
+
+    static List<String> kernelNamesIn(String file) {
+        return KERNEL_NAME
+                .matcher(fileText(file))
+                .results()
+                .map(MatchResult::group)
+                .distinct()
+                .toList();
     }
 
     /** Whether the source of a class, such as "Fork", is available. */

@@ -20,11 +20,15 @@ final class SitePages {
     private final boolean isComparedWithLinux;
 
     private final List<SearchEntry> searchEntries = new ArrayList<>();
+    private final List<SourceEntry> sourceEntries = new ArrayList<>();
 
     /** A link, with its address relative to the top of the site. */
     record Link(String text, String address) {}
 
     private record SearchEntry(String name, String address, String function, String sentence) {}
+
+    /** @param functions the kernel functions that the page names */
+    private record SourceEntry(String name, String address, List<String> functions) {}
 
     SitePages(Progress progress, boolean isComparedWithLinux) {
         this.progress = progress;
@@ -64,10 +68,14 @@ final class SitePages {
         searchEntries.add(new SearchEntry(link.text(), link.address(), function, sentence));
     }
 
+    void addSourceToSearch(Link link, List<String> functions) {
+        sourceEntries.add(new SourceEntry(link.text(), link.address(), functions));
+    }
+
     /** The entries are part of the script, because a page that is opened as a file cannot fetch them. */
     String searchScript() {
         return Resource.text(SpecSite.class, "search.js") + "offerSearch(" + Templates.jsonForScript(searchEntries)
-                + ");\n";
+                + ", " + Templates.jsonForScript(sourceEntries) + ");\n";
     }
 
     /** Adds a script or a stylesheet. */

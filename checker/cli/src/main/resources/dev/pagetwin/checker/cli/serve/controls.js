@@ -64,12 +64,25 @@
     }
     query = new URL(response.url).searchParams;
     const scrolled = byId("lines").scrollTop;
+    const hasFailed = failureText() !== "";
     for (const part of ["title", "#live-header", "#file", "nav", "#detail", "#source", "#data"]) {
       document.querySelector(part).replaceWith(page.querySelector(part));
     }
     byId("lines").scrollTop = scrolled;
     say("");
     adoptPage();
+    if (isEdit && !hasFailed) showFailure(false);
+  }
+
+  const hasRun = () => !document.querySelector("[data-no-run]");
+  const failureText = () => document.querySelector("h1[data-verdict=FAIL]")?.textContent ?? "";
+
+  /** While the user writes lines, the selection must stay on the line that they follow. */
+  function showFailure(maySelect) {
+    const failing = failureText() && items().findLast(item => item.matches(".marked"));
+    if (!failing) return;
+    if (maySelect || failing.dataset.at === selected.dataset.at) select(failing);
+    else showStep(failing);
   }
 
   function adoptPage() {
@@ -91,8 +104,10 @@
         enqueue(async () => {
           if (!isStale()) return;
           say("Loading the saved design");
+          const earlierFailure = failureText();
           await load(address(""), false);
-          say("The page shows the design as it was saved.");
+          if (failureText() !== earlierFailure) showFailure(!isChanging && !line.value);
+          say(hasRun() ? "The page shows the design as it was saved." : "The saved design has not run. The header says why.");
         });
         await lastAction;
       }
@@ -104,6 +119,11 @@
 
   const items = () => [...byId("lines").children];
 
+  function showStep(item) {
+    item.scrollIntoView({block: "nearest"});
+    byId("step-" + item.dataset.step)?.querySelector("a").click();
+  }
+
   function select(item) {
     const hadFocus = byId("lines").contains(document.activeElement);
     if (item.dataset.at !== selected?.dataset.at) stopChanging();
@@ -112,9 +132,8 @@
     selected = item;
     item.setAttribute("aria-current", "true");
     item.querySelector(".pick").tabIndex = 0;
-    item.scrollIntoView({block: "nearest"});
+    showStep(item);
     if (hadFocus) item.querySelector(".pick").focus();
-    byId("step-" + item.dataset.step)?.querySelector("a").click();
     query.set("at", item.dataset.at);
     clearTimeout(addressTimer);
     addressTimer = setTimeout(writeAddress, 150);
@@ -185,8 +204,7 @@
   async function offer() {
     const url = address("next");
     if (url === offeredFor) return;
-    const hasRun = !document.querySelector("[data-no-run]");
-    const html = hasRun ? await (await request(url)).text() : "";
+    const html = hasRun() ? await (await request(url)).text() : "";
     if (next.contains(document.activeElement)) line.focus({preventScroll: true});
     next.innerHTML = html;
     next.scrollTop = 0;
@@ -299,7 +317,8 @@
     else if (button.matches(".change")) startChanging();
     else if (button.matches(".remove")) edit("remove", "");
     else if (button.id === "search") runningSearch ? runningSearch.abort() : search();
-    else if (button.id === "download") enqueue(() => download("download"));
+    else if (button.id === "download") enqueue(() => download(byId("download").dataset.from));
+    else if (button.id === "download-steps") enqueue(() => download("download"));
     else if (button.id === "download-cex") enqueue(() => download("counterexample"));
   });
   line.addEventListener("input", filter);

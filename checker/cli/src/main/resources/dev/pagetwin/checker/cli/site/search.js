@@ -1,6 +1,6 @@
 "use strict";
 // Lists the entries that have every word of the query. SitePages appends the call.
-function offerSearch(entries) {
+function offerSearch(entries, sources) {
   const form = document.getElementById("search");
   const input = form.querySelector("input");
   const found = document.getElementById("found");
@@ -24,7 +24,11 @@ function offerSearch(entries) {
     const exact = entries.filter(entry => names(entry).includes(words.join(" ")));
     const byName = entries.filter(entry => hasWords(names(entry).join(" ")));
     const bySentence = entries.filter(entry => hasWords([...names(entry), entry.sentence].join(" ")));
-    return words.length ? [...new Set([...exact, ...byName, ...bySentence])] : [];
+    const bySource = sources.flatMap(source => {
+      const named = source.functions.filter(hasWords);
+      return named.length ? [{...source, function: "", sentence: `Names ${named.join(", ")}.`}] : [];
+    });
+    return words.length ? [...new Set([...exact, ...byName, ...bySentence, ...bySource])] : [];
   }
 
   function show() {

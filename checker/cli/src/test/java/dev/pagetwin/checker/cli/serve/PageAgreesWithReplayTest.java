@@ -107,7 +107,8 @@ class PageAgreesWithReplayTest {
             lines.remove(at - 1);
             return "remove" + query;
         }
-        lines.add(at, line);
+        boolean replacesItsLike = line.matches("(bounds|profile) .*") && lines.removeIf(line::equals);
+        lines.add(replacesItsLike ? 0 : at, line);
         return "insert" + query + text;
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli.serve;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -72,6 +73,8 @@ class PageRunTest {
         unuze                          | found 'unuze', expected an operation: unuse?
         finsh                          | found 'finsh', expected an operation: finish?
         fault va=v99                   | found 'v99', expected v0 to v11
+        stg granule=3 tag=1            | found '3', expected 0 to 1 for granule=, with bounds mms=3
+        reclaim.add                    | expected an operation: reclaim.add-to-swap?
         fault                          | is not possible: a page of the range has no VMA
         fork.begin                     | write 'fork' for fork.begin
         hibernate                      | a whole call belongs in a litmus test
@@ -82,6 +85,43 @@ class PageRunTest {
         assertThatThrownBy(() -> open(null, lines.split("; ")))
                 .isInstanceOf(BadInput.class)
                 .hasMessageContaining(reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        bounds vas=2 granules=2 # mine; mmap | bounds granules=4   | bounds vas=2 # mine; bounds granules=4; mmap
+        profile device=sync; mmap   | profile device=async         | profile device=async; mmap
+        mmap                        | profile device=sync; fault   | profile device=sync; mmap; fault
+        mmap                        | fault; profile device=sync   | profile device=sync; mmap; fault
+        bounds vas=2;   tags=4; mmap | bounds vas=3;   data=4      | bounds tags=4; bounds vas=3; bounds data=4; mmap
+        bounds vas=9; profile slotcache=off | preset tiny-swap     | preset tiny-swap
+        preset tiny-swap            | preset tiny-unmap            | preset tiny-unmap
+        """)
+    void anInsertedSettingGoesUpAndReplacesTheEarlierValue(String before, String typed, String after) {
+        LivePage page = withText(model(null), before).type(typed.replace("; ", "\n"));
+        assertThat(page.run().text().lines()).containsExactly(after.split("; "));
+    }
+
+    @Test
+    void theEmptyPageTakesTheOutputOfShowWithItsMachine() {
+        Path file = EXAMPLES.resolve("fork.steps");
+        PageRun run = open(null, CliRun.of("show", file).out()).run();
+        assertThat(run.headline().verdict()).isEqualTo("PASS");
+        assertThat(run.bounds()).isEqualTo(open(file).run().bounds());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        10 | ldg   | FAIL  | counterexample
+        10 | finsh | ERROR | download
+        3  | ldg   | PASS  | download
+        """)
+    void theDownloadOfASeededBugHasThePagesVerdict(int steps, String lastLine, String verdict, String endpoint) {
+        ServedModel model = model(Path.of("unuse-forgets-restore"));
+        String text = new LivePage(model, steps).run().text().text() + lastLine;
+        Document html = Jsoup.parse(ServedPages.mainPage(withText(model, text).run(), 0));
+        assertThat(html.select("h1[data-verdict]").attr("data-verdict")).isEqualTo(verdict);
+        assertThat(html.select("#download").attr("data-from")).isEqualTo(endpoint);
     }
 
     @Test

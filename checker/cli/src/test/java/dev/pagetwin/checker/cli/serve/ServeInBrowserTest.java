@@ -227,12 +227,30 @@ class ServeInBrowserTest {
         saveDesign("if (nonsense) {");
         awaitText("h1", "ERROR");
         assertThat(browser.text("header")).contains("nonsense");
+        assertThat(browser.text("#news")).startsWith("The saved design has not run.");
         assertThat(lines()).isEqualTo(found);
 
         saveDesign(NEVER_RESTORES);
         reload();
         assertThat(browser.text("h1")).startsWith("FAIL");
         assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void aSaveOrAnEditThatMakesTheRunFailShowsTheFailingStep() throws Exception {
+        serve(Files.write(temp.resolve("a.steps"), RUN), "--design", saveDesign(RESTORES));
+        click("#line-1 .pick");
+        saveDesign(NEVER_RESTORES);
+        awaitText("h1", "FAIL");
+        assertThat(browser.text("#lines .marked[aria-current]")).contains("unuse");
+        assertThat(browser.text("#detail")).contains("Breaks");
+
+        click("#line-3 .pick");
+        press("Delete");
+        assertThat(browser.text("h1")).startsWith("PASS");
+        enter("stg tag=7");
+        assertThat(browser.text("#detail")).contains("Breaks");
+        assertThat(browser.text("#h-next")).isEqualTo("Insert after line 3");
     }
 
     @Test
@@ -313,7 +331,7 @@ class ServeInBrowserTest {
         assertThat(browser.eval("document.body.scrollHeight").getAsInt()).isEqualTo(800);
         assertThat(browser.accessibilityViolations()).isEmpty();
 
-        Path file = download("#download-cex", ".cex");
+        Path file = download("#download", ".cex");
         assertThat(file).content().contains("fork.copy-pte");
         assertThat(CliRun.of("replay", file).out()).contains("REPRODUCED");
         assertThat(browser.requests())

@@ -38,6 +38,11 @@ class SpecPagesTest {
     }
 
     @Test
+    void theSearchKnowsTheKernelFunctionsThatOnlyACommentNames() {
+        assertThat(RuleSource.kernelNamesIn("Mapping")).contains("arch_swap_restore", "set_pte_at");
+    }
+
+    @Test
     void everyOperationHasItsCommentAndRule() {
         for (OpKind operation : Ops.KINDS) {
             RuleSource rule = RuleSource.of(operation);

@@ -143,6 +143,10 @@ public class SpecSiteInBrowserTest {
         assertThat(browser.text("#found a")).isEqualTo("unuse");
         browser.press("Escape");
 
+        browser.type("arch_swap_restore");
+        assertThat(browser.text("#found")).contains("Mapping.java", "TaggedSwap.java");
+        browser.press("Escape");
+
         browser.type("CallsFinish");
         browser.press("Enter");
         browser.await("location.hash === '#CallsFinish' && document.getElementById('found').hidden");

@@ -8,8 +8,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Suggestion {
     private Suggestion() {}
 
-    /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
+    /** Prefers a name that begins with the word. Null if no name is similar. */
     public static @Nullable String closestName(String word, List<String> names) {
+        String completed = closestOf(
+                word, names.stream().filter(name -> name.startsWith(word)).toList());
+        return completed == null ? closestOf(word, names) : completed;
+    }
+
+    /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
+    private static @Nullable String closestOf(String word, List<String> names) {
         String closest = null;
         int distanceToBeat = Math.max(2, word.length() / 2) + 1;
         for (String name : names) {

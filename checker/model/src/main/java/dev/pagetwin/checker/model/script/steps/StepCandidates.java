@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.spec.Bounds;
@@ -13,6 +14,7 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Pin;
+import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -73,7 +75,7 @@ public final class StepCandidates {
         Word given = step.arguments().get(arg.name());
         List<@Nullable Object> values = new ArrayList<>();
         if (given != null) {
-            values.add(new ArgumentValues(arg, bounds).readHandWritten(given));
+            values.add(readValue(given, arg, bounds));
         } else if (step.kind().type() == Pin.class && arg.name().equals("write")) {
             // A pin that omits write= is always a pin for writing. If the author has forgotten the write fault
             // before it, the pin is rejected with an error. Also trying write=no would hide that mistake.
@@ -82,6 +84,16 @@ public final class StepCandidates {
             values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
         }
         return values;
+    }
+
+    private static @Nullable Object readValue(Word given, OpKind.Arg arg, Bounds bounds) throws CexException {
+        try {
+            return new ArgumentValues(arg, bounds).readHandWritten(given);
+        } catch (CexException illegal) {
+            boolean isNumbered = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
+            String limits = isNumbered ? ", with bounds " + CexPrinter.formatBounds(bounds) : "";
+            throw given.mistake(illegal.problem() + " for " + arg.name() + "=" + limits);
+        }
     }
 
     /**

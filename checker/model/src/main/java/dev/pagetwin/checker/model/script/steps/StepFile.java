@@ -70,10 +70,6 @@ public final class StepFile {
         candidatesByStep.putAll(whole.candidatesByStep);
     }
 
-    public static boolean isSetting(String line) {
-        return StepSettings.KEYWORDS.contains(line.strip().split("\\s+")[0]);
-    }
-
     /**
      * Whether the text has a step, and nothing but steps, settings and comments.
      *

@@ -60,7 +60,7 @@ final class StepFileLines {
             if (isInFooter || isAfterSeparator) {
                 continue;
             }
-            if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
+            if (!lines.isEmpty() && isContinuation(text)) {
                 Line wrappedLine = lines.removeLast();
                 lines.add(joined(wrappedLine, text, rowNumber));
             } else {
@@ -76,6 +76,10 @@ final class StepFileLines {
         }
         // Translate steps that are written in the syntax of an earlier version of pagetwin.
         return lines.stream().map(OldSteps::inCurrentSyntax).toList();
+    }
+
+    static boolean isContinuation(String row) {
+        return CONTINUATION.matcher(row).lookingAt();
     }
 
     private static boolean isFooterRow(String text, String nextRow) {
