@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import java.util.stream.Stream;
 import dev.pagetwin.checker.cli.options.FileArguments;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
@@ -22,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.ParameterException;
@@ -67,7 +67,8 @@ public final class Main {
                 configure(Commands.parser(root, args), root, args).setOut(out).setErr(err);
         try {
             if (asksForSecondProgram(args) && !parser.getSubcommands().containsKey(LINUX)) {
-                String problem = "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
+                String problem =
+                        "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
                 Reports.writeWithoutResult(args, problem);
                 return reportError(root, err, new BadInput(problem));
             }

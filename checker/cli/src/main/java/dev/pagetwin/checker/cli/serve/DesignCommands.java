@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli.serve;
 
-import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.util.List;
@@ -34,6 +34,9 @@ final class DesignCommands {
                 ? List.of("--design", design.name())
                 : design.origin().loadArguments();
         String strict = compare == Compare.STATE && !words.isEmpty() ? " --strict" : "";
-        return words.stream().map(word -> " " + ReplayCommands.shellQuoted(word)).collect(Collectors.joining()) + strict;
+        return words.stream()
+                        .map(word -> " " + ReplayCommands.shellQuoted(word))
+                        .collect(Collectors.joining())
+                + strict;
     }
 }

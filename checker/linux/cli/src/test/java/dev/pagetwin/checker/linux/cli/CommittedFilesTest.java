@@ -11,14 +11,9 @@ import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The committed files for kernels, in the commands that need no kernel. */
 class CommittedFilesTest {

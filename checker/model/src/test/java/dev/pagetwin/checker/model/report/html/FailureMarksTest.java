@@ -57,7 +57,8 @@ class FailureMarksTest {
     void aStepThatHasFailedIsNotSaidToBeDone() throws Exception {
         Counterexample cex = Pages.of("failed-unmap-leaks-swap-count");
         Design design = Pages.design(cex);
-        assertThat(CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "").html())
+        assertThat(CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "")
+                        .html())
                 .contains("5. tried: v0 of A is unmapped");
     }
 
