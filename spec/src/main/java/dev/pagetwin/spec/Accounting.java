@@ -34,7 +34,6 @@ public record Accounting(
                 List.of());
     }
 
-    /** The number of users of the tag storage block that begins at this frame, or null if none begins there. */
     private static @Nullable Integer storageUsers(Machine m, Pfn frame) {
         return Objects.equals(frame, m.blockAround(frame)) ? m.users(frame).size() : null;
     }

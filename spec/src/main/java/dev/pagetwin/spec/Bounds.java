@@ -19,7 +19,7 @@ import org.apiguardian.api.API;
  * @param vas virtual pages of each address space, at most {@link Va#MAX}
  * @param pages page frames, at most {@link Pfn#MAX}
  * @param slots swap slots, at most {@link SlotId#MAX}
- * @param granules memory tags per page, at most 4096. A granule is the piece of a page that has one tag
+ * @param granules memory tags per page, at most 4096
  * @param tags how many different tag values are used, at most 16. For example, 2 means the tags 0 and 1
  * @param data how many different data values are used, at most 16. The model reduces the data of a page to one number
  * @param profile the kernel's configuration, such as when it saves tags and whether its swap device is synchronous
@@ -28,11 +28,8 @@ import org.apiguardian.api.API;
  *     order 1, although the kernel's large anonymous folios begin at order 2
  * @param devices swap devices, at most 29. Each gets an equal share of consecutive slots: with 4 slots and 2 devices,
  *     the first device has slots 0 and 1
- * @param cont {@code CONT_PTES}: how many PTEs form a contpte block, which shares one TLB entry. A power of two, or 0
- *     to disable contpte
- * @param regions the regions of dynamic tag storage, in which the RAM for tags is lent to data until tags need it. A
- *     region is a range of data pages, with the pages that hold their tags. The list is empty if every page has fixed
- *     tag storage
+ * @param cont {@code CONT_PTES}: how many PTEs form a contpte block. A power of two, or 0 to disable contpte
+ * @param regions the regions of dynamic tag storage; empty if every page has fixed tag storage
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Bounds(
@@ -114,7 +111,6 @@ public record Bounds(
                 /* regions= */ List.of());
     }
 
-    /** Throws unless the value is from 1 to {@code max}. */
     private static void requireInRange(String name, int value, int max) {
         if (value < 1 || value > max) {
             throw new IllegalArgumentException(name + "=" + value + " is not 1 to " + max);

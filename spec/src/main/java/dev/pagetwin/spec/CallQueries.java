@@ -8,12 +8,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import org.apiguardian.api.API;
 
-/**
- * Queries on the calls in progress, and on the locks that they hold. A {@link Call} is a system call or page fault that
- * takes several steps of the model. An address space has at most one: {@code mm.call()} returns it, or null.
- *
- * <p>{@link Machine}, the state of the modelled kernel, implements this interface.
- */
+/** Queries on the {@link Call}s in progress, and on the locks that they hold. An address space has at most one call. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface CallQueries {
     /** The address spaces that exist. */
@@ -37,7 +32,6 @@ public interface CallQueries {
 
     /** Whether the address space is the child of a fork that is still in progress. */
     default boolean beingForked(MmId mm) {
-        // universe() lists every possible id. For an id that is not in use, get returns null.
         for (int index = 0; index < mms().universe().size(); index++) {
             Mm other = mms().get(MmId.of(index));
             if (other != null

@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 public final class Checks {
     /** Where a property does not hold. The parts are mostly ids, such as a process and an address. */
     public record Place(List<Object> parts) {
-        /** The parts, separated by spaces: {@code A v0}. */
         @Override
         public String toString() {
             return parts.stream().map(String::valueOf).collect(Collectors.joining(" "));
@@ -32,12 +31,10 @@ public final class Checks {
         }
     }
 
-    /** How often the precondition was met. */
     public long reached() {
         return reached;
     }
 
-    /** The places where the property does not hold, in the order found; empty if it holds. */
     public List<Place> broken() {
         return broken;
     }

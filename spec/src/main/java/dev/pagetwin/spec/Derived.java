@@ -22,10 +22,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Computes the values that the model's state does not store: the folio of a page, map counts, reference counts and swap
  * counts. They are computed from the PTEs and the other state each time, so they cannot go stale. The state,
  * {@link Machine}, is the only implementation; the interface keeps these queries in a file of their own.
- *
- * <p>The inherited {@code folios()} maps the head page of each allocated folio to that folio, and {@code mms()} holds
- * the address spaces. In these maps, {@code get} returns null for a missing key, and {@code at} requires the key.
- * {@code sum}, {@code count} and {@code any} go over the values.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
@@ -43,8 +39,6 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** The head page of the page's folio ({@code folio_page}); a free page is its own head. */
     default Pfn head(Pfn page) {
         for (int order = 1; order <= bounds().order(); order++) {
-            // A folio is aligned to its size. So round the page down to a multiple of 2^order, and see whether a folio
-            // that is large enough begins there.
             Pfn head = Pfn.of((page.index() >> order) << order);
             Folio folio = folios().get(head);
             if (folio != null && folio.order() >= order) {
@@ -90,7 +84,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** How many PTEs map the page: what {@code _mapcount} counts. */
     default int mappings(Pfn page) {
-        return mms().sum(mm -> mm.mappings(page, /* order= */ 0)); // order 0: only this page, not its folio
+        return mms().sum(mm -> mm.mappings(page, /* order= */ 0));
     }
 
     /** How many PTEs map a page of the page's folio. */
@@ -105,7 +99,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     private int pinsOfFolioIn(Mm mm, Pfn page) {
-        if (mm.pins().isEmpty()) { // only a shortcut
+        if (mm.pins().isEmpty()) {
             return 0;
         }
         Pfn head = head(page);
@@ -157,7 +151,6 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return mms().sum(mm -> pmdMappedTailPages(mm, head));
     }
 
-    /** The number of tail pages in all PMD mappings of the folio in this address space. */
     private int pmdMappedTailPages(Mm mm, Pfn head) {
         if (mm.leaves().isEmpty()) { // leaves() has the PMD mappings, by their first address
             return 0;
@@ -193,7 +186,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** The page that is in the swap cache at this slot, or null. */
     default @Nullable Pfn cachedAt(SlotId slot) {
-        Pfn head = folios().first(folio -> folio.caches(slot)); // first returns the key, or null
+        Pfn head = folios().first(folio -> folio.caches(slot));
         SlotId first = head == null ? null : folio(head).slot();
         // The page is as far from the head page as the slot is from the folio's first slot.
         return head == null || first == null ? null : head.plus(slot.index() - first.index());
@@ -204,7 +197,6 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return mms().any(mm -> mm.call() instanceof Call.SwappingIn fault && fault.bypass() && readsSlot(fault, slot));
     }
 
-    /** Whether the slot belongs to one of the pages of the folio that the fault has read. */
     private boolean readsSlot(Call.SwappingIn fault, SlotId slot) {
         Pfn page = fault.page();
         // Consecutive pages of the folio have consecutive slots. For example, the faulting slot + 2 belongs to

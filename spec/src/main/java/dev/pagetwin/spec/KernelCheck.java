@@ -1,9 +1,9 @@
 package dev.pagetwin.spec;
 
 /**
- * Says how a property of the specification is checked on a real Linux kernel, or why it is not. A property is an
- * invariant, or a rule about the order of page table writes and TLB flushes. Each property declares its
- * {@code KernelCheck}, so that a report can list the properties that a run on a kernel has covered.
+ * Says how an invariant or monitor of the specification is checked on a real Linux kernel, or why it is not. Each
+ * property declares its {@code KernelCheck}, so that a report can list the properties that a run on a kernel has
+ * covered.
  *
  * <p>Some checks read the kernel's memory after each system call, and apply the property to that state. They need a
  * kernel that pagetwin has built from source. Other checks work with any kernel image.
@@ -61,7 +61,6 @@ public record KernelCheck(Basis basis, String text) {
         NONE
     }
 
-    /** A property that is not checked on kernels, for the given reason. */
     public static KernelCheck none(String reason) {
         return new KernelCheck(Basis.NONE, reason);
     }

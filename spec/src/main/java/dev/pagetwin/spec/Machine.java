@@ -23,8 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The whole state of the modelled kernel, as an immutable value. Each {@code with} method returns a changed copy.
- * Reference counts, map counts and swap counts are not stored: the interface {@link Derived} computes them. It also
- * supplies {@code head}, {@code pagesOf}, {@code offset} and {@code stored}, which are used here.
+ * Reference counts, map counts and swap counts are not stored: the interface {@link Derived} computes them.
  *
  * @param bounds the size of the machine: its numbers of pages, swap slots and so on
  * @param mms the address spaces that exist
@@ -165,7 +164,7 @@ public record Machine(
     public Machine withGhost(MmId id, Va va, UnaryOperator<Content> change) {
         Offset fileOffset = offset(id, va);
         Content expected = change.apply(stored(id, va));
-        if (fileOffset != null) { // shmem, whose content all processes share
+        if (fileOffset != null) {
             return withFile(file.withGhost(fileOffset, expected));
         }
         Mm space = mm(id);

@@ -4,15 +4,15 @@ import dev.pagetwin.spec.id.Cpu;
 import org.apiguardian.api.API;
 
 /**
- * The options in which correct kernels may differ: their configuration, their hardware, and their way of saving tags.
- * A profile decides which steps the modelled kernel can take. The invariants are the same for every profile.
+ * The options in which correct kernels may differ: their configuration, their hardware, and their way of saving tags. A
+ * profile decides which steps the modelled kernel can take. The invariants are the same for every profile.
  *
  * @param save the step of swap-out that saves a page's tags. Saving needs memory, so that step can fail
  * @param slotCache whether freed slots wait in the per-CPU swap slot cache
  * @param device whether the swap device is synchronous or asynchronous
  * @param scrub whether zeroing a page always zeroes its tags too, as on SPARC. If false, the tags are zeroed only for a
  *     page of a tagged VMA. The model leaves out that a SPARC process can switch tagging (ADI) off again
- * @param claim when the kernel takes back the RAM for tags, on a machine that lends this RAM to data. See {@link Claim}
+ * @param claim when the kernel takes back tag storage that it has lent to data
  * @param cpu the CPU's features
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
@@ -62,8 +62,8 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
     }
 
     /**
-     * When the kernel takes back tag storage, the RAM in which hardware keeps tags. Until then, some machines lend that
-     * RAM to ordinary data. It is divided into blocks, and data must migrate out of a block before it can hold tags.
+     * When the kernel takes back tag storage that it has lent to data. Data must migrate out of a block before the
+     * block can hold tags.
      */
     public enum Claim {
         /**

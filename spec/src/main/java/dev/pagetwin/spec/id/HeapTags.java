@@ -28,7 +28,6 @@ public final class HeapTags {
         int tag = random.nextInt(highestTag + 1);
         for (int object = 0; highestTag > 0 && object < objects; object++) {
             Arrays.fill(tags, object * granules / objects, (object + 1) * granules / objects, (byte) tag);
-            // Any tag but the current one.
             tag = (tag + 1 + random.nextInt(highestTag)) % (highestTag + 1);
         }
         return tags;

@@ -8,8 +8,7 @@ import org.apiguardian.api.API;
  * in the specification or in the implementation.
  *
  * <p>Each constant describes what the step has found. For example, a step that needs a dirty folio is rejected with
- * {@link #CLEAN}. In the descriptions, a <em>call</em> is a system call or page fault that takes several steps, and a
- * <em>path</em> is a kernel code path, such as reclaim or migration.
+ * {@link #CLEAN}.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum Rejection {
@@ -86,7 +85,7 @@ public enum Rejection {
     UNDER_WRITEBACK("the device is still writing the folio"),
     NOT_UNDER_WRITEBACK("the device is not writing the folio"),
 
-    // Swap devices and swap slots. A slot's users are the swap entries that refer to it.
+    // Swap devices and swap slots.
     SWAP_NOT_ON("the swap device is not enabled, or none is"),
     SWAP_NOT_OFF("the swap device is not off"),
     NO_SWAPOFF_RUNNING("no swapoff is running on this swap device"),
@@ -100,9 +99,7 @@ public enum Rejection {
     SLOT_READABLE("the slot can be read, so the fault has no reason to start again"),
     NO_BYPASS("the step cannot bypass the swap cache: the device is not synchronous or the slot is shared"),
 
-    // Dynamic tag storage. Tag storage is the RAM in which hardware keeps tags, and the kernel lends it to data until a
-    // page reserves it. It is reserved in blocks. A region is a range of pages that have such storage. A PTE "waits" if
-    // it is PROT_NONE until its page has storage.
+    // Dynamic tag storage.
     NOT_TAGGABLE("the page cannot get tag storage: it is tag storage itself, or outside every region"),
     TAGGABLE("the page can get tag storage"),
     HOLDS_TAGS("the frame is tag storage that holds tags, or is about to"),
@@ -113,7 +110,7 @@ public enum Rejection {
     BLOCK_IN_USE("the block of tag storage holds data"),
     NOT_WAITING("the PTE does not wait for tag storage"),
 
-    // A step that injects a failure. A profile is a configuration of the modelled kernel.
+    // A step that injects a failure.
     CANNOT_FAIL("this site cannot fail in this way, in this profile or state");
 
     private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -17,16 +17,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.function.ToIntFunction;
 
-/**
- * Invariants of the steps that load or store: an access obeys the page table, and a load returns what was last stored.
- *
- * <p>{@code checks.expect(condition, mm, va)} records one check, with the process and address that it is about.
- * {@code onKernels} says how the invariant is checked on a real kernel.
- */
+/** An access obeys the page table, and a load returns what was last stored. */
 final class AccessInvariants {
     static final List<Invariant> ALL = List.of(
-            // The invariants in ContentInvariants check what a page contains. This invariant checks the value that a
-            // load returns. A tracer reads tags with ptrace.
+            // ContentInvariants check what a page contains, and this checks the value that a load returns.
             Invariant.named("LoadReturnsLastStore")
                     .says("The result of a load, a tag load or a tracer's read is the value last stored there.")
                     .onKernels(KernelCheck.READS)
@@ -48,7 +42,6 @@ final class AccessInvariants {
 
     private AccessInvariants() {}
 
-    /** Checks the value that a step has read: data ({@code Load}), or one tag ({@code Ldg}, {@code Ptrace.Peek}). */
     private static void checkLoad(TakenStep step, Checks checks) {
         switch (step.op()) {
             case Load load -> expectValue(step, load.mm(), load.va(), Content::data, checks);
@@ -60,7 +53,6 @@ final class AccessInvariants {
         }
     }
 
-    /** Expects the step to return the given field of the content that was last stored at the address. */
     private static void expectValue(TakenStep step, MmId mm, Va va, ToIntFunction<Content> field, Checks checks) {
         Machine m = step.before();
         checks.expect(
@@ -72,7 +64,6 @@ final class AccessInvariants {
                 va);
     }
 
-    /** Whether the PTE is not locked, has the right permission, and is tagged if the access is to tags. */
     private static boolean isPermitted(Machine m, MemoryAccess access) {
         Pte.Mapped entry = m.mm(access.mm()).mapped(access.va());
         return entry != null

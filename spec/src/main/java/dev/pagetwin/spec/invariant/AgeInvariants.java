@@ -17,13 +17,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The invariant of the access flag, which tells reclaim which folios are in use. A PTE is <em>young</em> if the flag is
- * set, and <em>old</em> if not. Reclaim ({@code Age.Reference}), {@code MADV_COLD} ({@code Age.Cold}) and
- * {@code MADV_FREE} on a large folio ({@code Batch.Free}) clear the flag, which is called <em>aging</em>.
+ * The invariant of the access flag, which tells reclaim which folios are in use. Reclaim, {@code MADV_COLD}, and
+ * {@code MADV_FREE} on a large folio clear the flag, which is called aging.
  *
  * <p>Each step is checked in two directions: a step that ages a folio must make its PTE old, and each flag that changes
  * must have a cause in the step. If {@code step.hasRace()}, another CPU has accessed memory during the step, and may
- * have made any PTE young. {@code checks.expect(condition, mm, va)} records one check and its location.
+ * have made any PTE young.
  */
 final class AgeInvariants {
     // If aging has no effect, a folio is never reclaimed. If a PTE turns old without aging, its folio may be reclaimed
@@ -38,16 +37,13 @@ final class AgeInvariants {
 
     private AgeInvariants() {}
 
-    /**
-     * Checks that reclaim or {@code MADV_COLD} has made its PTE old. {@code MADV_COLD} skips a shared folio.
-     */
+    /** {@code MADV_COLD} skips a shared folio. */
     private static void checkAging(TakenStep step, Checks checks) {
         if (step.op() instanceof Age.Reference aging) {
             expectOld(step, aging.mm(), aging.va(), checks);
         } else if (step.op() instanceof Age.Cold advice) {
             Machine m = step.before();
             Pfn page = step.pageBefore(advice.mm(), advice.va());
-            // The folio is mapped once if it has as many PTEs as pages.
             if (page != null && m.mappingsOfFolio(page) == m.pagesOf(page).size()) {
                 expectOld(step, advice.mm(), advice.va(), checks);
             }
@@ -66,7 +62,6 @@ final class AgeInvariants {
             return;
         }
         mmBefore.ptes().forEach((va, pte) -> {
-            // Look at each PTE that still maps the same page, but whose access flag has changed.
             if (pte instanceof Pte.Present before
                     && mmAfter.ptes().get(va) instanceof Pte.Present after
                     && after.age() != before.age()
@@ -83,7 +78,6 @@ final class AgeInvariants {
         });
     }
 
-    /** A page of the folio that the step ages in this address space, or null. */
     private static @Nullable Pfn agedPage(TakenStep step, MmId id) {
         Op op = step.op();
         if (op instanceof Age.Reference aging && aging.mm().equals(id)) {
@@ -95,7 +89,6 @@ final class AgeInvariants {
         return op instanceof Batch.Free advice && advice.mm().equals(id) ? step.pageBefore(id, advice.va()) : null;
     }
 
-    /** The page that the step accesses in this address space, or null. */
     private static @Nullable Pfn accessedPage(TakenStep step, MmId id) {
         MemoryAccess access = MemoryAccess.of(step);
         if (access != null && access.mm().equals(id)) {

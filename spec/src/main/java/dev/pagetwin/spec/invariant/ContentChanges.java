@@ -20,12 +20,9 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that a step changes the <em>expected content</em> of a page only for a cause, such as a store. The expected
- * content is the data and tags last stored there. The state keeps it in the {@code ghost} maps, and
- * {@link Machine#stored} reads it. {@link ContentInvariants} only compares memory with the expected content, so it
- * would miss a step that wrongly changes both in the same way.
- *
- * <p>One instance checks one step. {@code checks.expect(condition, location...)} records one check.
+ * Checks that a step changes the expected content of a page ({@link Machine#stored}) only for a cause, such as a store.
+ * {@link ContentInvariants} only compares memory with the expected content, so it would miss a step that wrongly
+ * changes both in the same way.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")
@@ -38,7 +35,6 @@ final class ContentChanges {
     private final Machine before;
     private final Machine after;
 
-    /** The load or store that the step makes, or null. */
     private final @Nullable MemoryAccess access;
 
     private final Checks checks;
@@ -66,7 +62,7 @@ final class ContentChanges {
         if (mmBefore.ghost() == mmAfter.ghost()) {
             return;
         }
-        for (Va va : mmBefore.ghost().universe()) { // every address
+        for (Va va : mmBefore.ghost().universe()) {
             if (mmBefore.ghost().get(va) != mmAfter.ghost().get(va)) {
                 checkPrivatePage(id, va, privateContent(mmBefore, va), privateContent(mmAfter, va));
             }
@@ -84,7 +80,6 @@ final class ContentChanges {
         }
     }
 
-    /** Whether the step stores to this address, by a CPU or by DMA. */
     private boolean isWritten(MmId id, Va va) {
         if (step.op() instanceof Dma dma) {
             return Objects.equals(step.pageWrittenBy(dma), before.mm(id).page(va));
@@ -99,7 +94,6 @@ final class ContentChanges {
         return step.call(id) instanceof Call.Moving mremap ? isMovedBy(mremap, id, va) : isInherited(id, va);
     }
 
-    /** Whether the mremap has moved a page to or from this address, and the page has arrived with its content. */
     private boolean isMovedBy(Call.Moving mremap, MmId id, Va va) {
         int distance = MoveRanges.distance(mremap); // the new address minus the old address
         boolean isDestination = va.isIn(mremap.to(), mremap.size());
@@ -111,7 +105,6 @@ final class ContentChanges {
         return haveSameDataAndTags(privateContent(before.mm(id), source), privateContent(after.mm(id), destination));
     }
 
-    /** Whether this address space is the child of a fork in progress, and now has its parent's content here. */
     private boolean isInherited(MmId child, Va va) {
         MmId parent = before.mms().first(mm -> isForkingInto(mm, child));
         return parent != null && haveSameDataAndTags(before.stored(parent, va), after.stored(child, va));
@@ -126,7 +119,7 @@ final class ContentChanges {
         if (before.stored(id, va).discardable() || isInMadvFreeRange(id, va)) {
             return true;
         }
-        Call call = step.call(id); // the call in progress during this step
+        Call call = step.call(id);
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
         // Until mremap moves its first PTE, next() is null. Meanwhile it unmaps its destination, and any cut-off tail.
         boolean isUnmappedByMremap =
@@ -138,18 +131,16 @@ final class ContentChanges {
         return isZapped || isUnmappedByMremap || isReplaced;
     }
 
-    /** Whether this step is a {@code MADV_FREE} that covers the address. */
     private boolean isInMadvFreeRange(MmId id, Va va) {
-        if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) { // on a whole large folio
+        if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) {
             Pfn page = before.mm(id).page(advice.va());
             return page != null && va.isIn(advice.va(), before.pagesOf(page).size());
         }
-        return step.op() instanceof LazyFree.Mark advice // on one page
+        return step.op() instanceof LazyFree.Mark advice
                 && advice.mm().equals(id)
                 && advice.va().equals(va);
     }
 
-    /** The expected content of a private page. It is zero where none is recorded. */
     private Content privateContent(Mm mm, Va va) {
         Content content = mm.ghost().get(va);
         return content == null ? before.zeroContent() : content;

@@ -19,23 +19,17 @@ import java.util.List;
 /**
  * The central invariants: user space reads the data and tags that it last stored, and nothing else.
  *
- * <p>Beside memory, the state {@code m} keeps the <em>expected content</em> of each page: the data and tags last stored
- * there. Most checks walk over the PTEs, and compare what each leads to with the expected content at its address.
- *
- * <p>{@code checks.expect(condition, mm, va)} records one check. The texts of {@code harm} and {@code risk} are
- * templates for the report of a failure, in which {@code mm} and {@code va} replace {@code {0}} and {@code {1}}.
+ * <p>Beside memory, the state keeps the expected content of each page: the data and tags last stored there. Most checks
+ * walk over the PTEs, and compare what each leads to with the expected content at its address.
  */
 final class ContentInvariants {
     static final List<Invariant> ALL = List.of(
-            // The main invariant for data: a load returns the last store.
             Invariant.named("ProgramReadsItsData")
                     .says("A load through a present PTE returns the data last stored.")
                     .harm("{0} reads wrong data at {1}")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, _, checks) -> checkPresentData(m, checks)),
-
-            // The main invariant for tags: a tag load returns the last tag store.
             Invariant.named("ProgramReadsItsTags")
                     .says("A tag load through an accessible tagged PTE returns the tags last stored.")
                     .harm("{0} reads wrong tags at {1}")
@@ -57,8 +51,6 @@ final class ContentInvariants {
                     .harm("the page of {0} at {1} has stale tags")
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, _, checks) -> checkHiddenTags(m, checks)),
-
-            // Swap, migration and shmem preserve data.
             Invariant.named("NoLostData")
                     .says("Swap entries, migration entries and shmem preserve the data last stored.")
                     .harm("the page of {0} at {1} has wrong data")
@@ -121,7 +113,7 @@ final class ContentInvariants {
 
     private static void checkAccessibleTags(Machine m, Checks checks) {
         PteWalker.present(m, (mm, va, pte, expected) -> {
-            if (pte.exposesTags()) { // the PTE is tagged and readable
+            if (pte.exposesTags()) {
                 checks.expect(m.page(pte.page()).tags().equals(expected.tags()), mm, va);
             }
         });
@@ -203,7 +195,7 @@ final class ContentInvariants {
             Folio folio = m.folios().get(pte.page());
             boolean isCleanLazyFree = folio != null && folio.lazyFree() && !folio.dirty() && !pte.dirty();
             if (isCleanLazyFree && m.references(pte.page()) == m.mappings(pte.page())) {
-                checks.expect(expected.discardable() || expected.isZero(), mm, va); // MADV_FREE makes it discardable
+                checks.expect(expected.discardable() || expected.isZero(), mm, va);
             }
         });
     }

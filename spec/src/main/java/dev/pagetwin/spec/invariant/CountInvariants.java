@@ -4,21 +4,15 @@ import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import java.util.List;
 
-/**
- * The kernel's counters match what they count. {@code accounting} has the counters that the implementation keeps, and
- * the state {@code m} gives the true numbers, by counting PTEs and references.
- */
+/** The kernel's counters match what they count. */
 final class CountInvariants {
     static final List<Invariant> ALL = List.of(
-            // The count in swap_map must match the swap entries.
             Invariant.named("SwapCountMatchesEntries")
                     .says("A slot's swap count is the number of its swap entries, including shmem's.")
                     .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> m.slots()
                             .forEach((id, _) -> checks.expect(accounting.users().at(id) == m.users(id), id))),
-
-            // _mapcount must match the page tables.
             Invariant.named("MapcountMatchesMappings")
                     .says("A page's map count is the number of PTEs that map it.")
                     .risk("page frame {0} is reclaimed too early or never: its map count is wrong")
@@ -27,8 +21,6 @@ final class CountInvariants {
                     .checkedBy((m, accounting, checks) -> m.pages()
                             .forEach((page, _) ->
                                     checks.expect(accounting.mappings().at(page) == m.mappings(page), page))),
-
-            // _refcount must match the references actually held.
             Invariant.named("RefcountMatchesReferences")
                     .says("A page's reference count is the number of its holders.")
                     .risk("page frame {0} is freed while in use")

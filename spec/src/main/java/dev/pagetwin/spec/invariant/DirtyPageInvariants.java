@@ -18,9 +18,6 @@ import java.util.List;
  * Checks that reclaim writes a dirty page to swap before it frees the page. While a page is in the swap cache, the
  * model keeps no separate copy of its data on the swap device. So a skipped write would not show up as wrong data, and
  * this invariant has to catch it, by comparing the states before and after each step.
- *
- * <p>In a state, {@code slotOf(page)} is the slot of a page in the swap cache, or else null.
- * {@code checks.expect(condition, location...)} records one check.
  */
 final class DirtyPageInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("DirtyPageIsWrittenBack")
@@ -35,7 +32,7 @@ final class DirtyPageInvariants {
         Machine before = step.before();
         Machine after = step.after();
         if (before == after || (isSwapCacheEmpty(before) && isSwapCacheEmpty(after))) {
-            return; // only a shortcut
+            return;
         }
         for (Pfn page : before.bounds().pfns()) {
             SlotId slot = before.slotOf(page);
@@ -74,7 +71,7 @@ final class DirtyPageInvariants {
     /** The page must stay dirty, unless this step writes it back, or nobody needs its copy in swap any more. */
     private static void checkPageNewerThanSwap(TakenStep step, Pfn page, SlotId slot, Checks checks) {
         Machine after = step.after();
-        Pfn currentPage = after.migrationTarget(page); // the page itself, unless it has been migrated
+        Pfn currentPage = after.migrationTarget(page);
         boolean hasLeftSwapCache = after.slotOf(currentPage) == null;
         boolean isCopyUnneeded = !hasSwapEntries(after, slot) && (hasLeftSwapCache || !isMapped(after, page));
         checks.expect(isCopyUnneeded || isReliablyDirty(after, currentPage) || writesBack(step, page), page);
@@ -105,7 +102,6 @@ final class DirtyPageInvariants {
         return m.users(slot) > 0;
     }
 
-    /** Whether a PTE or a migration entry refers to the page. */
     private static boolean isMapped(Machine m, Pfn page) {
         return m.mms().any(mm -> mm.ptes().keys().stream().anyMatch(va -> page.equals(mm.page(va))));
     }

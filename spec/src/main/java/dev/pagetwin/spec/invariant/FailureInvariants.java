@@ -28,9 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that a step fails only for a cause, and does fail when there is a cause. The other invariants would not notice
  * a kernel that gave up on everything, since it would never reach a bad state.
  *
- * <p>A step's arguments can inject a failure. For example, {@code busy} simulates another task that has a reference
- * on the folio, and an {@link Op.Alloc} makes the {@code nth} allocation fail.
- * {@code checks.expect(condition, location...)} records one check.
+ * <p>A step's arguments can inject a failure. For example, {@code busy} simulates another task that has a reference on
+ * the folio, and an {@link Op.Alloc} makes the {@code nth} allocation fail.
  */
 final class FailureInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("StepGivesUpOnConflict")
@@ -170,7 +169,6 @@ final class FailureInvariants {
         }
     }
 
-    /** Whether the injected failure hits one of the first {@code allocations} allocations. */
     private static boolean failsWithin(Op.Alloc failing, int allocations) {
         return failing.nth() >= 1 && failing.nth() <= allocations;
     }
@@ -195,7 +193,6 @@ final class FailureInvariants {
         }
     }
 
-    /** The fault with one more failed try counted, or null if the fault must end. */
     private static @Nullable Call nextTry(Call.Reserving fault, Storage.Why cause) {
         int tries = fault.tries() + 1;
         if (cause != Storage.Why.BUSY || tries >= Storage.TRIES) {

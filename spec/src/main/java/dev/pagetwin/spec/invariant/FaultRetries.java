@@ -14,8 +14,7 @@ import java.util.Objects;
 
 /**
  * Checks that a fault starts again (ends with EAGAIN) only if the PTEs do not match the page or folio that it would
- * map. This covers COW faults and swap faults, which take several steps. Between those steps, {@code mm.call()}
- * describes the fault. {@code checks.expect(condition, location...)} records one check.
+ * map. This covers COW faults and swap faults, which take several steps.
  */
 final class FaultRetries {
     private FaultRetries() {}
@@ -34,15 +33,13 @@ final class FaultRetries {
         });
     }
 
-    /** Whether the PTE still maps the page that the COW fault has copied, and is still read-only. */
     private static boolean canMapCopy(Mm mm, Call.Copying fault) {
         Pte.Present pte = mm.present(fault.va());
         return pte != null && pte.page().equals(fault.from()) && pte.prot() == Prot.RO;
     }
 
-    /** Whether the swap entries and the swap cache match the pages that the swap fault would map. */
     private static boolean canMapSwappedPage(Machine m, Mm mm, Call.SwappingIn fault) {
-        Pfn page = fault.held(); // the page that the fault has read or found
+        Pfn page = fault.held();
         Pte.Swap entry = mm.swap(fault.va());
         if (entry == null) {
             return false;

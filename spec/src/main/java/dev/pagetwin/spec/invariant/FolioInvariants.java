@@ -16,12 +16,12 @@ import java.util.List;
 
 /**
  * Checks that the fields of each folio of the model fit together. That catches an operation which builds an impossible
- * state, such as a large KSM page. {@code m} is the state, and a folio is identified by its {@code head} page.
+ * state, such as a large KSM page.
  */
 final class FolioInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("FolioIsWellFormed")
             .says("A folio is aligned and referenced, and its lock, flags and caches fit together.")
-            .with(Attribute.COUNTS_HOLDERS) // marks the rule as slow
+            .with(Attribute.COUNTS_HOLDERS)
             .onKernels(StructureInvariants.MODEL_ONLY)
             .checkedBy(FolioInvariants::checkFolios));
 
@@ -38,7 +38,6 @@ final class FolioInvariants {
         });
     }
 
-    /** Whether the folio's frames, and its swap slots if it has any, are aligned to its size. */
     private static boolean isAligned(Machine m, Pfn head, Folio folio) {
         Bounds sizes = m.bounds();
         int maxOrder = sizes.order();
@@ -67,7 +66,6 @@ final class FolioInvariants {
         };
     }
 
-    /** Whether khugepaged has locked a PTE of this address space that maps the folio. */
     private static boolean isCollapsing(Machine m, Mm mm, Pfn head) {
         return mm.call() instanceof Call.Collapsing call
                 && mm.ptes().keys().stream()
@@ -92,13 +90,12 @@ final class FolioInvariants {
         return !(folio.lazyFree() && isInSwapCache) && !(folio.ksm() && folio.large());
     }
 
-    /** Whether no page is in a second folio, or is mapped after migration has copied it, or is wrongly exclusive. */
     private static boolean hasValidPages(Machine m, Accounting accounting, Pfn head, Folio folio) {
         boolean isCopiedByMigration = folio.to() != null && !folio.awaitsCopy();
         for (int i = 0; i < folio.pages(); i++) {
             Pfn page = head.plus(i);
             boolean isMapped = accounting.mappings().at(page) > 0;
-            boolean isInTwoFolios = i > 0 && m.folios().has(page); // a tail page is also the head of a folio
+            boolean isInTwoFolios = i > 0 && m.folios().has(page);
             boolean isWronglyExclusive = m.page(page).exclusive() && !mayBeExclusive(m, folio, page, isMapped);
             if (isInTwoFolios || (isCopiedByMigration && isMapped) || isWronglyExclusive) {
                 return false;

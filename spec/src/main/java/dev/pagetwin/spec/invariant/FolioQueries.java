@@ -10,7 +10,6 @@ import java.util.BitSet;
 final class FolioQueries {
     private FolioQueries() {}
 
-    /** Whether the page's folio is pinned, or a system call or fault in progress has a reference on it. */
     static boolean isPinnedOrHeldByCall(Machine m, Pfn page) {
         return m.pinsOfFolio(page) > 0 || m.pagesOf(page).stream().anyMatch(subpage -> isHeldByCall(m, subpage));
     }
@@ -33,14 +32,13 @@ final class FolioQueries {
                     addFolio(m, entry.page(), dirty);
                 }
             });
-            if (mm.call() instanceof Call.Poking tracer) { // a ptrace write in progress
+            if (mm.call() instanceof Call.Poking tracer) {
                 addFolio(m, tracer.page(), dirty);
             }
         });
         return dirty;
     }
 
-    /** Adds all pages of the page's folio to the set. */
     private static void addFolio(Machine m, Pfn page, BitSet pages) {
         // Folios are added whole, so a page that is already in the set needs no work.
         if (!pages.get(page.index()) && !m.free(page)) {

@@ -13,8 +13,8 @@ import java.util.Set;
  *
  * <p>{@code Invariant.named(name).says(sentence).harm(text).onKernels(check).checkedBy(rule)}
  *
- * <p>The <em>rule</em> is the code that checks the property. It calls {@link Checks#expect} once for each place to
- * which the property applies, such as each present PTE. {@link Invariants} lists all declarations.
+ * <p>The rule is the code that checks the property. It calls {@link Checks#expect} once for each place to which the
+ * property applies, such as each present PTE.
  *
  * @param sentence the property in one positive sentence
  * @param harm what a user would see if the property were broken; empty if there is no immediate effect. {@code {0}} and
@@ -44,14 +44,8 @@ public record Invariant(
         SHOWS_AS_WRONG_READ
     }
 
-    /**
-     * The code that checks a property. It reports each place to which the property applies, and whether it holds there.
-     */
     public sealed interface Rule {}
 
-    /**
-     * The rule of a property of states. {@code accounting} has the reference counts and the like of state {@code m}.
-     */
     @FunctionalInterface
     public non-sealed interface StateRule extends Rule {
         void judge(Machine m, Accounting accounting, Checks checks);
@@ -70,16 +64,13 @@ public record Invariant(
         return rule instanceof StepRule;
     }
 
-    /** Applies the rule to a state, if it is about states. */
     public void judge(Machine m, Accounting accounting, Checks checks) {
         if (rule instanceof StateRule stateRule) {
             stateRule.judge(m, accounting, checks);
         }
     }
 
-    /**
-     * Applies the rule to a step, if it is about steps. Skips a step that did not run because a precondition failed.
-     */
+    /** Skips a step that was rejected. */
     public void judge(TakenStep step, Checks checks) {
         if (rule instanceof StepRule stepRule && !(step.result() instanceof Result.Rejected)) {
             stepRule.judge(step, checks);
@@ -90,7 +81,6 @@ public record Invariant(
         return new Builder(name, /* sentence= */ "", /* harm= */ "", /* risk= */ "", Set.of());
     }
 
-    /** A declaration in progress. {@code says} sets the sentence, and {@code with} sets the attributes. */
     record Builder(String name, String sentence, String harm, String risk, Set<Attribute> attributes) {
         Builder says(String text) {
             return new Builder(name, text, harm, risk, attributes);

@@ -5,7 +5,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The list of all invariants. */
 public final class Invariants {
     /**
      * Properties of states come first, led by the user-visible ones; then those of steps. Counterexample files record
@@ -39,7 +38,6 @@ public final class Invariants {
 
     private Invariants() {}
 
-    /** The names of the invariants that have an attribute. */
     public static Set<String> namesWith(Invariant.Attribute attribute) {
         return ALL.stream()
                 .filter(invariant -> invariant.attributes().contains(attribute))

@@ -19,17 +19,14 @@ public enum Liveness {
         this.sentence = sentence;
     }
 
-    /** The name in reports and counterexamples. */
     public String property() {
         return property;
     }
 
-    /** The property in one sentence. */
     public String sentence() {
         return sentence;
     }
 
-    /** Why the property is not checked on a real kernel. */
     public KernelCheck onKernels() {
         return KernelCheck.none("only explore checks it, on the steps of the model");
     }

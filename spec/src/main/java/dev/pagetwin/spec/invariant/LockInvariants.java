@@ -32,8 +32,6 @@ import java.util.Objects;
  *   <li>A folio's {@link FolioLock} names the holder of the folio lock, such as reclaim or migration.
  *   <li>A running swapoff has its swap device to itself.
  * </ul>
- *
- * <p>{@code checks.expect(condition, location...)} records one check.
  */
 final class LockInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
@@ -51,7 +49,7 @@ final class LockInvariants {
             // Swapoff swaps in one PTE. It needs mmap_lock for reading, so no writer may hold that lock.
             checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
         }
-        if (step.before().folios() != step.after().folios()) { // the same object means that no folio has changed
+        if (step.before().folios() != step.after().folios()) {
             step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
         }
     }
@@ -72,7 +70,7 @@ final class LockInvariants {
                 || (callBefore instanceof Call.SwappingIn && callAfter instanceof Call.Installing);
         boolean isMremap = callBefore instanceof Call.Moving;
         checks.expect(endsOrContinues && (isMremap || old.vmas().equals(now.vmas())), id);
-        for (Va va : old.ptes().universe()) { // every address
+        for (Va va : old.ptes().universe()) {
             if (callAfter != null && callBefore.ptesLocked(va) && callAfter.ptesLocked(va)) {
                 boolean hasSamePage = Objects.equals(old.page(va), now.page(va));
                 boolean hasSamePresence = (old.present(va) == null) == (now.present(va) == null);

@@ -14,11 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Invariants of PMD mappings and of mappings of shmem. {@code m} is the state, and {@code m.file()} its one shmem file.
- * {@code checks.expect(condition, location...)} records one check. In the text of {@code risk}, the location replaces
- * {@code {0}} and {@code {1}}.
- */
+/** Invariants of PMD mappings and of mappings of shmem. */
 final class MappingInvariants {
     static final List<Invariant> ALL = List.of(
             // The kernel treats a PMD mapping as a unit, so it must not cover unrelated pages.
@@ -36,7 +32,7 @@ final class MappingInvariants {
             // shmem swap-in frees the slot at once, so the slot must have no other user.
             Invariant.named("ShmemSlotHasOneUser")
                     .says("A shmem swap slot has exactly one user.")
-                    .with(Attribute.COUNTS_HOLDERS) // marks a check that is slow because it counts users
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, _, checks) -> checkShmemSlots(m, checks)),
 
@@ -67,7 +63,6 @@ final class MappingInvariants {
                 && m.folio(page).order() == order;
     }
 
-    /** Whether the PTEs of the range lie in one VMA, map consecutive pages, and are otherwise equal. */
     private static boolean ptesAreConsecutive(Mm mm, Va first, int pages) {
         Pte pte = mm.ptes().at(first);
         for (int i = 1; i < pages; i++) {
@@ -80,7 +75,6 @@ final class MappingInvariants {
         return true;
     }
 
-    /** Returns the PTE with its PFN increased by {@code distance}. A PTE without a PFN is returned unchanged. */
     private static Pte withPageAdvanced(Pte pte, int distance) {
         if (pte instanceof Pte.Present old) {
             Pfn page = old.page().plus(distance);
@@ -95,8 +89,8 @@ final class MappingInvariants {
     private static void checkSharedPtes(Machine m, Checks checks) {
         m.mms().forEach((id, mm) -> {
             mm.vmas().forEach((va, vma) -> {
-                Offset offset = vma.offset(); // in the shmem file; null for a private VMA
-                Pfn page = mm.page(va); // of a present PTE or a migration entry; else null
+                Offset offset = vma.offset();
+                Pfn page = mm.page(va);
                 if (offset != null && page != null) {
                     // During migration, the page cache gets the new page while the migration entry still names the old
                     // page. So compare the page that the entry will map.

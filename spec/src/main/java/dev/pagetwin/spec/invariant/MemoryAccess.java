@@ -21,16 +21,13 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The load or store that a step of the model makes. Many kinds of step access memory: those of a CPU, of a device
- * behind the SMMU, of the kernel (GUP) and of ptrace. This record describes them in one form, for the invariants. It
- * leaves out DMA to a pinned page and ptrace's reads, which need no permission from a PTE.
+ * The load or store that a step makes, in one form for a CPU, a device behind the SMMU, GUP and ptrace. DMA to a pinned
+ * page and ptrace's reads are left out, since they need no permission from a PTE.
  *
- * @param isTagAccess true if it reads or writes tags, false if data
  * @param store for a store, the function from the page's old content to its new content; null for a load
  */
 record MemoryAccess(
         MmId mm, Va va, boolean isTagAccess, @Nullable UnaryOperator<Content> store) {
-    /** The access that a step makes, or null. */
     static @Nullable MemoryAccess of(TakenStep step) {
         MemoryAccess access = load(step.op());
         if (access == null) {
@@ -40,26 +37,22 @@ record MemoryAccess(
         return access != null && step.before().alive(access.mm) && step.after().alive(access.mm) ? access : null;
     }
 
-    /** Returns the load that the operation makes, or null if it makes none. */
     private static @Nullable MemoryAccess load(Op op) {
         return switch (op) {
             case Load load -> dataLoad(load.mm(), load.va());
             // A Touch is a load that also sets the PTE's access flag.
             case Age.Touch load -> dataLoad(load.mm(), load.va());
             case Smmu.Touch load -> dataLoad(load.mm(), load.va());
-            // LDG is the instruction that loads a tag.
             case Ldg load -> new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, /* store= */ null);
             default -> null;
         };
     }
 
-    /** Returns the store that the operation makes, or null. A page has {@code granules} granules, each with one tag. */
     private static @Nullable MemoryAccess store(Op op, int granules) {
         return switch (op) {
             case Store store -> dataStore(store.mm(), store.va(), store.data());
             case Smmu.Store store -> dataStore(store.mm(), store.va(), store.data());
             case GupWrite store -> dataStore(store.mm(), store.va(), store.data());
-            // STG is the instruction that stores one tag, and Poke does the same through ptrace.
             case Stg store ->
                 tagStore(
                         store.mm(),
@@ -102,7 +95,6 @@ record MemoryAccess(
                 old -> new Content(old.data(), change.apply(old.tags()), /* discardable= */ false));
     }
 
-    /** Returns the tags with the granules from first to end (exclusive) set to one tag. */
     private static Tags retagged(Tags old, int first, int end, int tag) {
         byte[] tags = new byte[old.granules()];
         for (int granule = 0; granule < tags.length; granule++) {

@@ -21,7 +21,7 @@ public final class MoveRanges {
         return (va.isIn(move.from(), move.len()) && !isMoved(move, va)) || va.isIn(move.to(), move.size());
     }
 
-    /** The distance from the old address to the new one, in pages. */
+    /** In pages. */
     public static int distance(Call.Moving move) {
         return move.to().index() - move.from().index();
     }

@@ -14,13 +14,6 @@ import java.util.List;
 /**
  * Invariants that make copy-on-write safe: a private page that is writable, exclusive ({@code PageAnonExclusive}) or
  * pinned has one owner. Pages of the shmem file are shared on purpose, and exempt.
- *
- * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
- * {@code m.migrationTarget(page)} is the page that a migration entry will map.
- *
- * <p>{@code checks.expect(condition, mm, va)} records one check. If it fails, {@code mm} and {@code va} replace
- * {@code {0}} and {@code {1}} in the text of {@code risk} or {@code harm}. {@code COUNTS_HOLDERS} marks a check that is
- * slow because it counts a page's users, and {@code onKernels} says how an invariant is checked on a real kernel.
  */
 final class OwnershipInvariants {
     static final List<Invariant> ALL = List.of(
@@ -124,14 +117,12 @@ final class OwnershipInvariants {
         return !m.file().holds(page);
     }
 
-    /** The number of present PTEs and migration entries for the page. */
     private static int countMappings(Machine m, Pfn page) {
         return m.mappings(page)
                 + m.entries(
                         Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page));
     }
 
-    /** The number of PTEs, migration entries and swap entries for the page. */
     private static int countOwners(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
         return countMappings(m, page) + (slot == null ? 0 : m.users(slot));

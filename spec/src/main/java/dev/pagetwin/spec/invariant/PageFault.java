@@ -32,7 +32,6 @@ record PageFault(MmId mm, Va va, boolean write) {
         };
     }
 
-    /** The write fault that a step ends by reusing the mapped page, or null. */
     static @Nullable PageFault reusing(Op op) {
         return switch (op) {
             case Cow.Reuse fault -> forWrite(fault.mm(), fault.va());

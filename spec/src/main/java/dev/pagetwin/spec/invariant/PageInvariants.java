@@ -7,14 +7,7 @@ import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 
-/**
- * Invariants of page frames: a page is allocated while it is mapped or being migrated, and blank once it is free.
- *
- * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
- * {@code checks.expect(condition, location...)} records one check. If it fails, the location replaces {@code {0}} and
- * {@code {1}} in the text of {@code risk} or {@code harm}. {@code onKernels} says how an invariant is checked on a real
- * kernel.
- */
+/** Invariants of page frames: a page is allocated while it is mapped or being migrated, and blank once it is free. */
 final class PageInvariants {
     static final List<Invariant> ALL = List.of(
             // A freed page must not pass state to its next owner.
@@ -37,7 +30,7 @@ final class PageInvariants {
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, _, checks) -> {
                         PteWalker.present(m, (mm, va, entry, _) -> checks.expect(!m.free(entry.page()), mm, va));
-                        m.file().entries().forEach((offset, entry) -> { // the model's one shmem file
+                        m.file().entries().forEach((offset, entry) -> {
                             if (entry instanceof FileEntry.Resident resident) {
                                 checks.expect(!m.free(resident.page()), offset);
                             }
@@ -67,7 +60,7 @@ final class PageInvariants {
                         m.folios().forEach((page, folio) -> {
                             if (folio.lock() == FolioLock.DESTINATION) {
                                 int sources = m.folios().count(source -> {
-                                    Destination to = source.to(); // where this folio migrates to, or null
+                                    Destination to = source.to();
                                     return source.lock() == FolioLock.MIGRATION
                                             && to != null
                                             && to.page().equals(page);

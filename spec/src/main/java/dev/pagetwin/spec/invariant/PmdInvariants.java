@@ -16,9 +16,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that the PMD mapping of a THP is split into PTEs only if that is necessary. The PTEs map the same pages as the
  * PMD did, so the state after a needless split looks correct. This invariant therefore compares the states before and
  * after each step.
- *
- * <p>The model stores a PMD mapping as one PTE for each page, plus an entry in {@code leaves()} at its first address. A
- * split removes only that entry. A <em>call</em> is a system call in progress, which may take several steps.
  */
 final class PmdInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("PmdIsSplitOnlyIfNeeded")
@@ -26,7 +23,7 @@ final class PmdInvariants {
                     "A PMD mapping is split only on request, to copy a pinned folio, or by a call that treats its pages differently or misaligns them.")
             .onKernels(KernelCheck.NEEDS_STEPS)
             .checkedOnSteps((step, checks) -> step.forChangedMms((id, old, now) -> {
-                if (old.leaves() != now.leaves()) { // states are immutable, so the same object means no change
+                if (old.leaves() != now.leaves()) {
                     old.leaves().forEach((va, leaf) -> {
                         boolean wasSplit = !now.leaves().has(va) && now.ptes().has(va);
                         if (wasSplit) {
@@ -69,7 +66,6 @@ final class PmdInvariants {
 
     /** What a call in progress has yet to do with a PTE. */
     private enum PendingChange {
-        /** Nothing. */
         KEPT,
         /** mprotect will change it. */
         PROTECTED,

@@ -15,14 +15,10 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
-/**
- * Visits the PTEs of one kind in all address spaces, for the invariants. The visitor also gets {@code stored}, the data
- * and tags that the program last stored at that address.
- */
+/** Visits the PTEs of one kind in all address spaces, for the invariants. */
 final class PteWalker {
     private PteWalker() {}
 
-    /** Visitor for the PTEs of one kind. */
     interface Visitor<P extends Pte> {
         void visit(MmId mm, Va va, P entry, Content stored);
     }
@@ -40,7 +36,7 @@ final class PteWalker {
         visitAll(m, Pte.Present.class, visitor);
     }
 
-    /** Visits the PTEs that map the zero page. {@link #present} leaves these out. */
+    /** The PTEs that map the zero page, which {@link #present} leaves out. */
     static void zero(Machine m, Visitor<Pte.Zero> visitor) {
         visitAll(m, Pte.Zero.class, visitor);
     }
@@ -83,8 +79,7 @@ final class PteWalker {
                 visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
             }
         });
-        // A shmem page belongs to no single process, so reports call its owner "somebody". ghost() records the content
-        // that was last stored at each offset.
+        // A shmem page belongs to no single process, so reports call its owner "somebody".
         m.file().entries().forEach((offset, entry) -> {
             Content stored = m.file().ghost().at(offset);
             switch (entry) {

@@ -13,10 +13,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
 
-/**
- * Invariants of reclaim: it leaves mlocked pages alone, and takes only available swap slots. Each rule compares the
- * states before and after one step. {@code checks.expect(condition, location...)} records one check.
- */
+/** Invariants of reclaim: it leaves mlocked pages alone, and takes only available swap slots. */
 final class ReclaimInvariants {
     static final List<Invariant> ALL = List.of(
             Invariant.named("MlockedPageStays")
@@ -35,10 +32,7 @@ final class ReclaimInvariants {
 
     private ReclaimInvariants() {}
 
-    /**
-     * An mlocked page must not be swapped out, and may lose its PTE only by mremap or by a punched hole. {@code old}
-     * and {@code now} are one address space before and after the step.
-     */
+    /** An mlocked page must not be swapped out, and may lose its PTE only by mremap or by a punched hole. */
     private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
         old.vmas().forEach((va, vma) -> {
             if (vma.locked() && old.present(va) != null) {
@@ -50,10 +44,9 @@ final class ReclaimInvariants {
         });
     }
 
-    /** Checks each slot that the step has taken into use. */
     private static void checkNewSlots(TakenStep step, Checks checks) {
         Machine before = step.before();
-        if (before.slots() == step.after().slots()) { // states are immutable, so no slot has changed
+        if (before.slots() == step.after().slots()) {
             return;
         }
         step.after().slots().forEach((id, slotAfter) -> {

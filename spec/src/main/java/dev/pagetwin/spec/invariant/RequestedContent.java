@@ -18,18 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that a step has made the changes of content that the program requested: a store, a device's write, a punched
  * hole, an unmapping or a fork. {@link ContentChanges} checks the converse, that nothing else has changed.
- *
- * <p>{@link Machine#stored} returns the <em>expected content</em> of an address: the data and tags last stored there.
- * {@code checks.expect(condition, location...)} records one check.
  */
 final class RequestedContent {
     private RequestedContent() {}
 
-    /**
-     * Checks one step.
-     *
-     * @param access the load or store that the step makes, or null
-     */
     static void check(TakenStep step, @Nullable MemoryAccess access, Checks checks) {
         Machine after = step.after();
         if (access != null) {
@@ -46,7 +38,7 @@ final class RequestedContent {
     /** A store must reach both the page and the expected content. */
     private static void checkStore(TakenStep step, MemoryAccess access, Checks checks) {
         UnaryOperator<Content> store = access.store();
-        if (store == null) { // the access is a load
+        if (store == null) {
             return;
         }
         MmId mm = access.mm();
@@ -58,7 +50,6 @@ final class RequestedContent {
         checks.expect(isInMemory && step.after().stored(mm, va).equals(requested), mm, va);
     }
 
-    /** Checks an unmapping or a fork. Such a system call may take several steps. */
     private static void checkSystemCall(TakenStep step, MmId id, Mm mmAfter, Checks checks) {
         Call call = step.call(id);
         boolean hasEnded = mmAfter.call() == null;

@@ -25,8 +25,6 @@ import java.util.function.Predicate;
  *       user. If it has none, a small page must be reused, and a page of a large folio may be reused or copied.
  *   <li>{@code MADV_FREE} must make an unlocked folio lazyfree (discardable), unless someone else could lose data.
  * </ul>
- *
- * <p>{@code m} is the state before the step. {@code checks.expect(condition, location...)} records one check.
  */
 final class SharingInvariants {
     // NEEDS_STEPS: neither rule is checked on real kernels, which show only whole calls and not single steps.
@@ -55,7 +53,7 @@ final class SharingInvariants {
      */
     private static void checkFault(TakenStep step, Checks checks) {
         Op op = step.op();
-        PageFault reusingWrite = PageFault.reusing(op); // null unless op is a write fault that reuses its page
+        PageFault reusingWrite = PageFault.reusing(op);
         if (reusingWrite != null) {
             checkReuse(step, reusingWrite.mm(), reusingWrite.va(), checks);
         } else if (op instanceof Unshare.Reuse fault) {
@@ -127,13 +125,11 @@ final class SharingInvariants {
         Predicate<Pte> isCleanPteOfFolio = pte -> pte instanceof Pte.Present entry
                 && !entry.dirty()
                 && m.head(entry.page()).equals(m.head(page));
-        // No other process maps any page of the folio with a clean PTE.
         boolean othersPtesAreDirty = m.mms().keys().stream()
                 .noneMatch(other -> !other.equals(mm) && m.mm(other).ptes().any(isCleanPteOfFolio));
         return othersPtesAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
     }
 
-    /** Whether anyone else needs the folio's content, or merely holds its lock or a reference. */
     private static boolean hasOtherUser(Machine m, MmId mm, Pfn page) {
         return isContentNeededByOthers(m, mm, page)
                 || m.folio(page).locked()
@@ -158,7 +154,6 @@ final class SharingInvariants {
         return totalPtes > ownPtes || totalPtes > m.folio(page).pages();
     }
 
-    /** Whether a swap entry refers to any slot of the page's folio. */
     private static boolean hasSwapEntry(Machine m, Pfn page) {
         for (Pfn subpage : m.pagesOf(page)) {
             SlotId slot = m.slotOf(subpage);

@@ -19,18 +19,14 @@ import java.util.List;
 /**
  * Invariants of the model's own representation: the fields of a swap slot or an address space fit together. They catch
  * an operation that builds an impossible state, such as a misaligned PMD mapping.
- *
- * <p>{@code m} is the state, and {@code m.bounds()} has its sizes and its kernel options ({@code profile}).
- * {@code checks.expect(condition, location...)} records one check.
  */
 final class StructureInvariants {
-    /** Says that an invariant is not checked on a real kernel. */
     static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
 
     static final List<Invariant> ALL = List.of(
             Invariant.named("SlotIsWellFormed")
                     .says("A slot's data is in one place, and the swap slot cache is empty during swapoff.")
-                    .with(Attribute.COUNTS_HOLDERS) // marks the rule as slow
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, _, checks) -> checkSlots(m, checks)),
             Invariant.named("AddressSpaceIsWellFormed")
@@ -75,7 +71,6 @@ final class StructureInvariants {
         });
     }
 
-    /** Each PMD mapping must have the PMD size, and be aligned. */
     private static void checkPmdMappings(Machine m, MmId id, Mm mm, Checks checks) {
         int pmdOrder = m.bounds().order();
         int addressCount = m.bounds().vas();
@@ -88,7 +83,7 @@ final class StructureInvariants {
     private static void checkExpectedContents(Machine m, MmId id, Mm mm, Checks checks) {
         for (Va va : m.bounds().vaIds()) {
             boolean isInUse = mm.vmas().has(va) || mm.ptes().has(va);
-            boolean isPrivate = isInUse && m.offset(id, va) == null; // it has no offset in the shmem file
+            boolean isPrivate = isInUse && m.offset(id, va) == null;
             boolean hasExpectedContent = mm.ghost().has(va);
             if (isPrivate || hasExpectedContent) { // other addresses do not count as checks
                 checks.expect(isPrivate && hasExpectedContent, id, va);
@@ -96,7 +91,6 @@ final class StructureInvariants {
         }
     }
 
-    /** No folio may have both an old PTE and one that is not old. */
     private static void checkAges(Machine m, MmId id, Mm mm, Checks checks) {
         BitSet foliosWithOldPte = new BitSet(); // by head page
         BitSet foliosWithOtherPte = new BitSet();

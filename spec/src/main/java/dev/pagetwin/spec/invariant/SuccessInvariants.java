@@ -23,7 +23,7 @@ import java.util.List;
 
 /**
  * Checks that a step which reports success has done its work. The invariants of single states cannot check that: a
- * kernel that did nothing at all would satisfy them. {@code checks.expect(holds, location...)} records one check.
+ * kernel that did nothing at all would satisfy them.
  */
 final class SuccessInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("SuccessHasItsEffect")
@@ -74,9 +74,7 @@ final class SuccessInvariants {
         });
     }
 
-    /** Whether the operation must change the state: it completes work, or is a batch of a call in progress. */
     private static boolean mustChangeState(Op op) {
-        // ends() says what this kind of operation can complete, such as a system call or the reclaim of a folio.
         return Ops.kindOf(op).ends() != Ends.NOTHING
                 || op instanceof Batch.Fork
                 || op instanceof Batch.Zap

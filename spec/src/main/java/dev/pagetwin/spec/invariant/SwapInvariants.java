@@ -10,14 +10,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry
- * ({@code m.users} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap
- * cache ({@code m.claimed}).
- *
- * <p>In each declaration, {@code harm} is the damage that a violation has done, and {@code risk} the damage that may
- * follow. {@code onKernels} says how the invariant is checked on a real kernel, or why it is not. The code in
- * {@code checkedBy} looks at a state {@code m}, and records each check with {@code checks.expect(holds, location...)}.
- * The location fills in {@code {0}} and {@code {1}} in the texts.
+ * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry, a page in
+ * the swap cache, or a read that bypasses the swap cache.
  */
 final class SwapInvariants {
     static final List<Invariant> ALL = List.of(
@@ -32,7 +26,7 @@ final class SwapInvariants {
                                 (mm, va, entry, _) ->
                                         checks.expect(m.slot(entry.slot()).state() == SlotState.IN_USE, mm, va));
                         m.file().entries().forEach((offset, entry) -> {
-                            if (entry instanceof FileEntry.Swapped swapped) { // a swapped-out page of shmem
+                            if (entry instanceof FileEntry.Swapped swapped) {
                                 checks.expect(m.slot(swapped.slot()).state() == SlotState.IN_USE, offset);
                             }
                         });
@@ -54,8 +48,7 @@ final class SwapInvariants {
                         });
                     }),
 
-            // An allocated swap slot without a reference is never freed. COUNTS_HOLDERS marks the rule as slow, and
-            // SHOWS_AS_LEAK asks for a leak check when a violation is replayed on a real kernel.
+            // An allocated swap slot without a reference is never freed.
             Invariant.named("SlotInUseIsReferenced")
                     .says("A slot in use is held by a swap entry, shmem, the swap cache or a swap cache bypass read.")
                     .harm("swap slot {0} leaks: it is allocated but unreferenced")

@@ -12,8 +12,6 @@ import java.util.List;
 /**
  * Checks that the fields in which the model keeps a page's tags fit together. The invariant describes how arm64 keeps
  * tags, so another design for saving tags need not satisfy it.
- *
- * <p>{@code m} is the state, and {@code checks.expect(condition, location...)} records one check.
  */
 final class TagStateInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("TagStateIsWellFormed")
@@ -27,14 +25,14 @@ final class TagStateInvariants {
     private static void checkPages(Machine m, Checks checks) {
         BitSet dirtyPages = FolioQueries.dirtyPages(m);
         m.pages().forEach((pfn, page) -> {
-            SlotId slot = m.slotOf(pfn); // null unless the page is in the swap cache
+            SlotId slot = m.slotOf(pfn);
             if (!page.tagged()) {
                 checks.expect(page.tags().isZero(), pfn);
             } else if (slot != null && !dirtyPages.get(pfn.index()) && needsSavedTags(m, pfn, slot)) {
                 Tags saved = m.tagStore().saved().get(slot); // all-zero tags need not be saved
                 checks.expect(saved == null ? page.tags().isZero() : page.tags().equals(saved), pfn);
             }
-            if (page.reserved()) { // the page has reserved RAM for its tags
+            if (page.reserved()) {
                 checks.expect(canPagesReserveStorage(m) && m.taggable(pfn), pfn);
             }
         });

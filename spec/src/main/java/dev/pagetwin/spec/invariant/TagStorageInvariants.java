@@ -13,10 +13,8 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.List;
 
 /**
- * The invariants of dynamic tag storage. Hardware keeps the tags of each page at a fixed place in RAM, called <em>tag
- * storage</em>. Tag storage is divided into blocks. While no page needs a block for its tags, the kernel may use the
- * block for ordinary data. A page <em>has storage</em> once it has reserved the block for its tags, or if the
- * kernel has set that block aside at boot. The rules are:
+ * The invariants of dynamic tag storage. A page has storage once it has reserved the block of tag storage that holds
+ * its tags, or if the kernel has set that block aside at boot. The rules are:
  *
  * <ol>
  *   <li>A block holds tags or data, never both. A page inside tag storage cannot have tags itself.
@@ -26,9 +24,6 @@ import java.util.List;
  *   <li>All pages of a folio get their storage together. A block counts the pages that use it, and is free for data
  *       again when the count drops to zero.
  * </ol>
- *
- * <p>{@code m} is the state, and {@code checks.expect(condition, location...)} records one check. {@code harm} and
- * {@code risk} are the report's texts for actual and for possible damage.
  */
 final class TagStorageInvariants {
     static final List<Invariant> ALL = List.of(
@@ -62,7 +57,7 @@ final class TagStorageInvariants {
             Invariant.named("TagBlockCountMatchesUsers")
                     .says("The count of a block of tag storage is the number of pages whose tags are in it.")
                     .risk("tag storage block {0} is freed too early or never: tags and data may overwrite each other")
-                    .with(Attribute.COUNTS_HOLDERS) // marks the rule as slow
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
                     .checkedBy(TagStorageInvariants::checkBlockCounts),
             Invariant.named("TagReservationsAreSerialised")
@@ -123,7 +118,6 @@ final class TagStorageInvariants {
         });
     }
 
-    /** Whether all pages of the folio have tag storage reserved, or none has. */
     private static boolean hasUniformStorage(Machine m, Pfn head) {
         boolean headIsReserved = m.page(head).reserved();
         return m.pagesOf(head).stream().allMatch(page -> m.page(page).reserved() == headIsReserved);
@@ -147,7 +141,6 @@ final class TagStorageInvariants {
         });
     }
 
-    /** Whether the page's folio can have tags, would keep some of them in this block, and has no storage yet. */
     private static boolean folioNeedsBlock(Machine m, Pfn page, Pfn block) {
         return m.pagesOf(page).stream().allMatch(m::taggable) && m.blocks(page).contains(block) && !m.hasStorage(page);
     }

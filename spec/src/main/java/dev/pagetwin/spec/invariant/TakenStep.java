@@ -23,15 +23,14 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A step that has been taken, with the states before and after it. Invariants about steps receive one of these. The
- * result and the later state may come from a buggy implementation, so they need not be what the specification says.
+ * A step that has been taken, with the states before and after it. The result and the later state may come from a buggy
+ * implementation, so they need not be what the specification says.
  *
  * @param op the operation itself, never its {@link Raced} wrapper, which adds what another CPU does during the step
  * @param hasRace whether another CPU accessed a page during the step. Such an access can only make pages young and
  *     dirty
  */
 public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
-    /** Takes an operation that may be wrapped in {@link Raced}, and unwraps it. */
     public TakenStep(Machine before, Op op, Result result, Machine after) {
         this(
                 before,
@@ -53,33 +52,29 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
         return result instanceof Result.Failed failure && failure.errno() == errno;
     }
 
-    /** The page that a present PTE mapped before the step, or null. */
     @Nullable
     Pfn pageBefore(MmId mm, Va va) {
         Pte.Present entry = before.alive(mm) ? before.mm(mm).present(va) : null;
         return entry == null ? null : entry.page();
     }
 
-    /** The PTE at the address after the step, or null if that PTE is not present or the process has exited. */
     Pte.@Nullable Present presentAfter(MmId mm, Va va) {
         return after.alive(mm) ? after.mm(mm).present(va) : null;
     }
 
-    /** The page that was pinned for writing at the DMA's address before the step, or null. */
     @Nullable
     Pfn pageWrittenBy(Dma dma) {
         PinnedPage pin = before.alive(dma.mm()) ? before.mm(dma.mm()).pins().get(dma.va()) : null;
         return pin != null && pin.write() ? pin.page() : null;
     }
 
-    /** Visitor for an address space before and after the step. */
     interface MmVisitor {
         void visit(MmId id, Mm old, Mm now);
     }
 
     /**
-     * Visits the address spaces that exist both before and after the step, and that the step may have changed. States
-     * are immutable, so an address space that is still the same object is unchanged, and is skipped.
+     * Visits the address spaces that exist both before and after the step, and skips those that are still the same
+     * object.
      */
     void forChangedMms(MmVisitor visitor) {
         if (before.mms() == after.mms()) {

@@ -14,11 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Checks that PTEs follow their VMAs, and that VMAs follow the program's system calls. The model stores a separate
- * {@link Vma} for each page. A system call may take several steps, and {@code mm.call()} is the one in progress.
- * {@code checks.expect(holds, location...)} records one check.
- */
+/** Checks that PTEs follow their VMAs, and that VMAs follow the program's system calls. */
 final class VmaInvariants {
     static final List<Invariant> ALL = List.of(
             // Hardware reads only the PTE, so a VMA protects nothing by itself.
@@ -90,7 +86,7 @@ final class VmaInvariants {
                 checkMovingMremap(id, mmBefore, mmAfter, step.failed() ? rollbackOf(mremap) : mremap, checks);
             } else if (request != null && request.mm().equals(id)) {
                 checkEachPage(id, mmBefore, mmAfter, request, checks);
-            } else if (mmBefore == null || mmBefore.vmas() != mmAfter.vmas()) { // the same object means no change
+            } else if (mmBefore == null || mmBefore.vmas() != mmAfter.vmas()) {
                 checkEachPage(id, mmBefore, mmAfter, /* request= */ null, checks);
             }
         });
@@ -99,7 +95,7 @@ final class VmaInvariants {
     /** Within the request's range, a page must have the requested VMA. Elsewhere it must keep its old VMA. */
     private static void checkEachPage(
             MmId id, @Nullable Mm mmBefore, Mm mmAfter, @Nullable VmaRequest request, Checks checks) {
-        for (Va va : mmAfter.vmas().universe()) { // every address
+        for (Va va : mmAfter.vmas().universe()) {
             // An exiting process must have no VMA, so it counts as having had none.
             Vma oldVma = mmBefore == null || mmAfter.exiting()
                     ? null
@@ -133,7 +129,6 @@ final class VmaInvariants {
         }
     }
 
-    /** The VMA that the page must have when the mremap has ended, or null for none. */
     private static @Nullable Vma vmaAfterMove(Mm mmBefore, Call.Moving move, Va va) {
         Vma movedVma = mmBefore.vmas().get(move.from());
         boolean isRollback = move.back(); // then the destination is the original range, which has kept its VMAs

@@ -23,9 +23,8 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a system call asks of the VMAs: apply {@code change} to each of the {@code len} pages from {@code first}. The
- * model stores a separate {@link Vma} for each page. {@link VmaInvariants} compares a step's result with its request.
- * This record shares no code with the operations, so it cannot repeat their mistakes.
+ * What a system call asks of the VMAs: apply {@code change} to each of the {@code len} pages from {@code first}. This
+ * record shares no code with the operations, so it cannot repeat their mistakes.
  */
 record VmaRequest(MmId mm, Va first, int len, Change change) {
     /** Maps the old VMA of the range's page number {@code i} to the requested VMA. Null stands for no VMA. */
@@ -34,7 +33,6 @@ record VmaRequest(MmId mm, Va first, int len, Change change) {
         Vma apply(@Nullable Vma old, int i);
     }
 
-    /** The VMA that a page of the range must have after the call, given its old VMA. */
     @Nullable
     Vma vmaAt(Va va, @Nullable Vma old) {
         return change.apply(old, va.index() - first.index());
@@ -119,7 +117,7 @@ record VmaRequest(MmId mm, Va first, int len, Change change) {
         return new Vma(vma.prot(), vma.mte(), vma.offset(), locked, vma.dontCopy(), vma.wipeOnFork());
     }
 
-    private static Vma withAdvice(Vma vma, ForkAdvice advice) { // each advice sets or clears one of two flags
+    private static Vma withAdvice(Vma vma, ForkAdvice advice) {
         boolean dontCopy = advice == ForkAdvice.DONTFORK || (vma.dontCopy() && advice != ForkAdvice.DOFORK);
         boolean wipe = advice == ForkAdvice.WIPEONFORK || (vma.wipeOnFork() && advice != ForkAdvice.KEEPONFORK);
         return new Vma(vma.prot(), vma.mte(), vma.offset(), vma.locked(), dontCopy, wipe);

@@ -6,18 +6,16 @@ import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import java.util.List;
 
 /**
- * The check of {@link TlbMonitors#AGED_PTE_IS_FLUSHED}. To <em>age</em> a PTE is to clear its access flag, which turns
- * it from <em>young</em> to <em>old</em>. An access that hits the TLB does not set the flag again. The model ages PTEs
- * only in {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}, which flush on arm64. With MGLRU,
- * {@code folio_referenced} does not: Linux then accepts that a page in use may look idle.
+ * The check of {@link TlbMonitors#AGED_PTE_IS_FLUSHED}. Aging clears a PTE's access flag, and an access that hits the
+ * TLB does not set it again. The model ages PTEs only in {@code folio_referenced}, {@code MADV_COLD} and
+ * {@code MADV_FREE}, which flush on arm64. With MGLRU, {@code folio_referenced} does not: Linux then accepts that a
+ * page in use may look idle.
  *
- * <p>A <em>contpte block</em> is an aligned group of {@code contPtes} PTEs that a TLB may hold as one entry. Its PTEs
- * share the flag, so a flush of any of them is enough.
+ * <p>The PTEs of a contpte block share the flag, so a flush of any of them is enough.
  */
 final class AgedPtes {
     private AgedPtes() {}
 
-    /** Checks the events of one step of the model: each write that ages a PTE must be followed by a flush. */
     static void checkAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
         int contPtes = before.bounds().contPtes();
         for (int i = 0; i < events.size(); i++) {
@@ -52,7 +50,6 @@ final class AgedPtes {
         return false;
     }
 
-    /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
     private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
         int page = written.va().index();
         int blockStart = page - page % contPtes;

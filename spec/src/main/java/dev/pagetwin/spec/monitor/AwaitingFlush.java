@@ -17,12 +17,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>This class follows that sequence, and remembers the best attempt so far, so that a report can say what was
- * missing. The subclass {@link StaleTranslation} says what harm the entry can do until it is flushed.
+ * missing.
  */
 abstract sealed class AwaitingFlush permits StaleTranslation {
-    /** The store that overwrote the entry. */
     final Stored store;
-    /** The entry's old value, which a TLB may hold. It maps memory (a <em>leaf</em>), or points to the next table. */
+    /** The entry's old value, which a TLB may hold: a leaf, or a pointer to the next table. */
     final Descriptor held;
 
     /** One bit for each CPU that has done part 1 of the flush. */
@@ -32,7 +31,7 @@ abstract sealed class AwaitingFlush permits StaleTranslation {
 
     /** What the best flush so far has lacked. */
     private Shortfall shortfall = Shortfall.NO_TLBI;
-    /** The {@code TLBI} of that flush, or null if there has been none. */
+
     private @Nullable Invalidated closestTlbi;
 
     AwaitingFlush(Stored store, Descriptor held) {
@@ -99,7 +98,6 @@ abstract sealed class AwaitingFlush permits StaleTranslation {
         return 1 << cpu;
     }
 
-    /** Returns a violation of the rule by an event that came before the entry was flushed. */
     Breach breach(MmuRule rule, MmuEvent tooEarly) {
         return new Breach(rule, store, shortfall, closestTlbi, tooEarly);
     }

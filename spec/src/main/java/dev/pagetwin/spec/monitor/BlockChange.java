@@ -12,8 +12,7 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The ways in which one step can change a contpte block. Such a block is an aligned group of PTEs with
- * {@code PTE_CONT}, which a TLB may hold as one entry. The changes are counted, so that a coverage report can show
+ * The ways in which one step can change a contpte block. The changes are counted, so that a coverage report can show
  * which of them a run has tested.
  */
 public enum BlockChange {
@@ -44,7 +43,6 @@ public enum BlockChange {
             return;
         }
         Map<BlockChange, Long> found = new EnumMap<>(BlockChange.class);
-        // Whether the step has mapped a previously empty block with individual PTEs, without PTE_CONT.
         boolean filledWithoutCont = false;
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block) {
@@ -69,7 +67,6 @@ public enum BlockChange {
         found.forEach((change, n) -> counts.merge(change, n, Long::sum));
     }
 
-    /** Returns the change of one block, or null if it had no {@code PTE_CONT} before the step and has none after. */
     private static @Nullable BlockChange classify(List<Translation> oldPtes, BlockAfterStep block) {
         boolean wasContiguous = oldPtes.stream().anyMatch(Translation::contiguous);
         if (block.contiguous()) {
@@ -84,14 +81,14 @@ public enum BlockChange {
         return block.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
     }
 
-    /** Returns the values that the block's modified PTEs had before the step. PTEs that were invalid are left out. */
+    /** The values that the block's modified PTEs had before the step, without those that were invalid. */
     private static List<Translation> oldTranslations(BlockAfterStep block, List<HardwareEvent> events) {
         List<Translation> oldPtes = new ArrayList<>();
         // A step may write a PTE several times. Only the first write has its value from before the step.
         boolean[] seen = new boolean[block.entries().size()];
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written
-                    && written.pages() == 1 // a PTE, not a PMD mapping
+                    && written.pages() == 1
                     && written.mm().equals(block.mm())) {
                 int indexInBlock = written.va().index() - block.first().index();
                 if (indexInBlock >= 0 && indexInBlock < seen.length && !seen[indexInBlock]) {
@@ -103,7 +100,6 @@ public enum BlockChange {
         return oldPtes;
     }
 
-    /** The name in reports, such as {@code installed cont}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }

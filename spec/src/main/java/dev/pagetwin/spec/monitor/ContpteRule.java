@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Setting or clearing the bit replaces valid PTEs, so the TLB rules of {@link MmuRule} apply too.
  *
  * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
- * does, in which {@code {0}} stands for the block. A {@link Monitor} checks a rule on each step of the model.
+ * does, in which {@code {0}} stands for the block.
  */
 public enum ContpteRule {
     WHOLE(
@@ -100,7 +100,6 @@ public enum ContpteRule {
         return IntStream.range(0, ptes.size()).allMatch(i -> holdsAt(ptes, i, size));
     }
 
-    /** The monitor that applies this rule to the model's steps. */
     Monitor monitor() {
         return new Monitor(title, sentence, rationale, KernelCheck.PAGE_TABLES, everyContpteBlock(block -> {
             List<@Nullable Descriptor> ptes = new ArrayList<>();
@@ -109,7 +108,6 @@ public enum ContpteRule {
         }));
     }
 
-    /** Returns the code of a monitor, which tests the property on each contpte block that a step has written to. */
     private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
         return (_, events, checks) -> {
             for (HardwareEvent event : events) {

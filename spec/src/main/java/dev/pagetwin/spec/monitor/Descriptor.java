@@ -29,7 +29,6 @@ public record Descriptor(
         boolean special,
         int attributes) {
 
-    /** An entry that points to the table in this frame. */
     public static Descriptor ofTable(long frame) {
         return new Descriptor(
                 frame,
@@ -80,7 +79,6 @@ public record Descriptor(
                 && allowsNoMoreThan(other);
     }
 
-    /** Whether both descriptors have the same permissions and memory attributes. */
     boolean hasSamePermissionsAs(Descriptor other) {
         return tagged == other.tagged
                 && user == other.user
@@ -94,7 +92,6 @@ public record Descriptor(
         return dirty || softwareDirty;
     }
 
-    /** Whether user space can access the memory tags through this descriptor. */
     boolean exposesTags() {
         return tagged && user;
     }

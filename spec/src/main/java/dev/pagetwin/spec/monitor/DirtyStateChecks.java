@@ -11,8 +11,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks {@link MmuRule#DIRTY_STATE_IS_KEPT}: when the kernel rewrites a dirty PTE, the new PTE or the folio must be
  * dirty.
  *
- * <p>A new entry counts as a <em>rewrite</em> if one thread removes a mapping of a frame and maps that frame again,
- * without dropping a spinlock in between. After an unlock, the new entry could come from an unrelated page fault.
+ * <p>A new entry counts as a rewrite if one thread removes a mapping of a frame and maps that frame again, without
+ * dropping a spinlock in between. After an unlock, the new entry could come from an unrelated page fault.
  *
  * <p>For example, this sequence of events is a violation ({@link Breach}):
  *
@@ -45,7 +45,7 @@ final class DirtyStateChecks {
             }
             case MmuEvent.CleanFolio clean -> reportPendingBreach(clean);
             case MmuEvent.Unlocked unlock -> sections.remove(unlock.thread());
-            case MmuEvent.Returned returned -> { // to user space
+            case MmuEvent.Returned returned -> {
                 sections.remove(returned.thread());
                 threadsRevokingWrites.remove(returned.thread());
             }
@@ -62,10 +62,7 @@ final class DirtyStateChecks {
         }
     }
 
-    /**
-     * The stores of one thread since it last dropped a spinlock. A store changes an entry from {@code was()} to
-     * {@code now()}, where null stands for an invalid entry.
-     */
+    /** The stores of one thread since it last dropped a spinlock. */
     private final class CriticalSection {
         /** The stores that cleared or overwrote a mapping, by the first frame of that old mapping. */
         private final Map<Long, Stored> removals = new HashMap<>();

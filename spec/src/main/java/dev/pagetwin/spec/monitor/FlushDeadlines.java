@@ -8,10 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that a thread which overwrites a page table entry flushes the TLB in time
  * ({@link MmuRule#NO_STALE_TRANSLATION}). A user thread must flush before it returns to user space, and a kernel thread
- * before it sleeps. {@link Tlb} passes the events to this class.
- *
- * <p>A {@link StaleTranslation} is the old value of such an entry, which has not been flushed yet. Its {@code store} is
- * the store that overwrote it.
+ * before it sleeps.
  */
 final class FlushDeadlines {
     private final MmuChecks checks;
@@ -47,7 +44,6 @@ final class FlushDeadlines {
         return true;
     }
 
-    /** Returns the event by which the translation should have been flushed, or null if there is still time. */
     private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
         if (stale.store.thread() == returned.thread()) {
             return returned;

@@ -12,9 +12,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * An event inside a step of the model that hardware or a lockless reader could observe. The implementation records
  * these events in order while it takes a step, and each {@link Monitor} then checks the list. Invariants cannot do
  * that, since they see only the states before and after the step. Another CPU's events come first in the list.
- *
- * <p>A <em>tag storage block</em> is memory that holds either the tags of other pages or data. A <em>contpte block</em>
- * is an aligned group of PTEs that a TLB may hold as one entry.
  */
 public sealed interface HardwareEvent {
     /** The page was allocated; its tags are uninitialised. */
@@ -95,7 +92,6 @@ public sealed interface HardwareEvent {
             agents = Set.copyOf(agents);
         }
 
-        /** Whether the flush covers at least one of {@code count} pages, starting at virtual page {@code start}. */
         boolean overlaps(MmId space, int start, int count) {
             return mm.equals(space) && first.index() < start + count && start <= last.index();
         }
@@ -110,12 +106,10 @@ public sealed interface HardwareEvent {
      */
     record BlockAfterStep(MmId mm, Va first, List<@Nullable Translation> entries, Set<Pfn> folios)
             implements HardwareEvent {
-        /** Whether any PTE has {@code PTE_CONT}. */
         boolean contiguous() {
             return entries.stream().anyMatch(entry -> entry != null && entry.contiguous());
         }
 
-        /** The valid PTEs. */
         List<Translation> valid() {
             List<Translation> valid = new ArrayList<>();
             for (@Nullable Translation entry : entries) {

@@ -21,12 +21,10 @@ public final class HardwareRules {
         return byName;
     }
 
-    /** The rationale of a property, or null if the property is no hardware rule. */
     public static @Nullable Rationale rationale(String property) {
         return RATIONALES.get(property);
     }
 
-    /** The {@link Rationale#lines} of a property; empty if the property is no hardware rule. */
     public static List<String> explain(String property) {
         Rationale rationale = rationale(property);
         return rationale == null ? List.of() : rationale.lines();

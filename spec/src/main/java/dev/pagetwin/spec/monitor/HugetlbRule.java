@@ -20,7 +20,6 @@ public final class HugetlbRule {
 
     private HugetlbRule() {}
 
-    /** Whether the rule applies to a hugetlb page with this first entry: the entry is invalid. */
     public static boolean applies(long first) {
         return (first & VALID) == 0;
     }

@@ -8,21 +8,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks a sequence of page table stores, TLB flushes and barriers ({@link MmuEvent}s) against Arm's rules for changing
- * a page table ({@link MmuRule}s). The events come from the model or from a traced kernel. An instance holds the
- * results: each violation ({@link Breach}), and how often each rule applied. The code of the rules is in {@link Tlb},
- * {@link TagExposure} and {@link DirtyStateChecks}, which report their results to this class.
+ * a page table ({@link MmuRule}s). The events come from the model or from a traced kernel.
  *
- * <p>Most violations are <em>failures</em>. But some rules have no documented source, or no known harm. A violation of
- * such a rule does not fail the run, and only <em>asks for review</em> by a person.
+ * <p>A violation ({@link Breach}) of a rule that has no documented source, or no known harm, does not fail the run, and
+ * only asks for review.
  *
- * <p>An {@link Exemption} is a case in which Linux breaks a rule on purpose. The caller chooses which exemptions are
- * granted, that is, not reported.
+ * <p>The caller chooses which {@link Exemption}s are granted, that is, not reported.
  */
 public final class MmuChecks {
     private final Set<Exemption> granted;
-    /** How often each rule applied, by its ordinal. */
     private final long[] reached = new long[MmuRule.values().length];
-    /** How often each exemption excused a violation, by its ordinal. */
     private final long[] exempted = new long[Exemption.values().length];
 
     private final List<Breach> breaches = new ArrayList<>();
@@ -64,7 +59,6 @@ public final class MmuChecks {
         private final TagExposure tags;
         private final DirtyStateChecks dirtyState;
 
-        /** The parameters are those of {@link MmuChecks#of}. */
         public Feed(int bbmLevel, Set<Exemption> granted) {
             checks = new MmuChecks(granted);
             tlb = new Tlb(checks, bbmLevel);
@@ -101,12 +95,10 @@ public final class MmuChecks {
         return breaches;
     }
 
-    /** The first violation that is a failure, or null. */
     public @Nullable Breach firstFailure() {
         return firstFailure;
     }
 
-    /** The titles of the broken rules that only ask for review. */
     public List<String> forReview() {
         return forReview.stream().map(MmuRule::title).toList();
     }
@@ -116,7 +108,6 @@ public final class MmuChecks {
         return reached[rule.ordinal()];
     }
 
-    /** How often the exemption excused a violation. */
     public long exempted(Exemption exemption) {
         return exempted[exemption.ordinal()];
     }
@@ -134,7 +125,6 @@ public final class MmuChecks {
         }
     }
 
-    /** Records a violation. */
     void add(Breach breach) {
         boolean fails = breach.rule().rationale().justifiesFailure();
         if (fails && firstFailure == null) {
@@ -143,7 +133,6 @@ public final class MmuChecks {
         if (fails) {
             breaches.add(breach);
         } else if (!forReview.contains(breach.rule())) {
-            // A rule that only asks for review may be broken many times in a run. Only its first violation is kept.
             forReview.add(breach.rule());
             breaches.add(breach);
         }

@@ -5,10 +5,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One action of a CPU that matters to the translation of user addresses: a page table store, a TLB flush, a barrier,
  * and so on. The events come from the trace of a real kernel, or are translated from a step of the model by
- * {@link ModelTlbs}. {@link MmuChecks} checks a sequence of them against Arm's rules for changing a page table.
+ * {@link ModelTlbs}.
  *
- * <p>Addresses and sizes are in pages. An {@code asid} identifies an address space, and a {@code frame} is a page frame
- * number.
+ * <p>Addresses and sizes are in pages.
  */
 public sealed interface MmuEvent {
     /**
@@ -36,7 +35,6 @@ public sealed interface MmuEvent {
     record Stored(
             Entry entry, @Nullable Descriptor was, @Nullable Descriptor now, boolean atomic, int cpus, long thread)
             implements MmuEvent {
-        /** Whether a CPU other than {@code cpu} may hold the old translation. */
         boolean mayBeCachedBeyond(int cpu) {
             int onlyThisCpu = 1 << cpu;
             return cpus != onlyThisCpu;
@@ -44,8 +42,7 @@ public sealed interface MmuEvent {
     }
 
     /**
-     * A <em>placeholder</em> was written ({@code set} is true) or cleared. A placeholder is a PTE that is invalid for
-     * hardware but not empty, such as a swap entry.
+     * A placeholder, a PTE that is invalid for hardware but not empty, such as a swap entry, was written or cleared.
      */
     record Placeholder(Entry entry, boolean set, long thread) implements MmuEvent {}
 
@@ -62,7 +59,6 @@ public sealed interface MmuEvent {
             implements MmuEvent {
         public static final int ANY = -1;
 
-        /** Whether this is a flush by address and ASID that covers the entry. */
         boolean flushesByAddress(Entry entry) {
             return asid == entry.asid() && end != Long.MAX_VALUE && covers(entry);
         }

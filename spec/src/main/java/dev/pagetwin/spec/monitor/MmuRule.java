@@ -9,13 +9,12 @@ import dev.pagetwin.spec.monitor.Rationale.Subject;
  *
  * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
  * does. A fifth may give the harm's consequence. In the harm, {@code {0}} stands for the address. If the harm is empty,
- * a violation does not fail the run, and only asks a person to review the code. A <em>contiguous block</em> is a group
- * of PTEs with {@code PTE_CONT}, which a TLB may hold as one entry.
+ * a violation does not fail the run, and only asks a person to review the code.
  */
 public enum MmuRule {
     /**
-     * The <em>break</em> is the clearing and flushing of the old PTE. Without it, a TLB may hold two translations of
-     * one address, and may use either or raise a conflict abort.
+     * Without the break, which clears and flushes the old PTE, a TLB may hold two translations of one address, and may
+     * use either or raise a conflict abort.
      */
     BREAK_BEFORE_MAKE(
             "BreakBeforeMake",
@@ -46,9 +45,9 @@ public enum MmuRule {
                     + " \"TLB Invalidation\" in asm/tlbflush.h",
             "an access to {0} uses a stale TLB entry"),
     /**
-     * A thread <em>owes</em> a flush from the time it clears a PTE until it has flushed that PTE. Suppose that munmap
-     * in another thread meanwhile finds the PTE already cleared. munmap has nothing to flush itself, but must not
-     * return before the owed flush is done.
+     * A thread owes a flush from the time it clears a PTE until it has flushed that PTE. Suppose that munmap in another
+     * thread meanwhile finds the PTE already cleared. munmap has nothing to flush itself, but must not return before
+     * the owed flush is done.
      */
     OWED_FLUSH_IS_AWAITED(
             "OwedFlushIsAwaited",
@@ -67,7 +66,6 @@ public enum MmuRule {
             "the comment and the warnings in __check_safe_pte_update()",
             "a write to {0} leaves no dirty bit",
             "reclaim may discard it"),
-    /** To <em>fold</em> PTEs is to make them a contiguous block. */
     DIRTY_STATE_IS_KEPT(
             "DirtyStateIsKept",
             "When a dirty PTE is protected, moved, folded or split, the new PTE or the folio is dirty.",
@@ -118,7 +116,6 @@ public enum MmuRule {
         return rationale;
     }
 
-    /** How the rule is checked on a real kernel. */
     public KernelCheck onKernels() {
         return this == DIRTY_STATE_IS_KEPT
                 ? new KernelCheck(KernelCheck.Basis.BUILT_KERNEL, "on each store, with the folio's flag at the unlock")

@@ -34,11 +34,8 @@ final class ModelTlbs {
     private ModelTlbs() {}
 
     /**
-     * Returns the step's violations of a rule. An {@link Agent} is a CPU or device with a TLB of its own. If some flush
-     * does not reach all agents, the step is checked once for each agent, with only the flushes that reach that agent.
-     *
-     * @param step the events of the step, in order
-     * @param bounds the model's sizes and options, which give the size of a contpte block and the kind of CPU
+     * Returns the step's violations of a rule. If some flush does not reach all {@link Agent}s, the step is checked
+     * once for each, with only the flushes that reach it.
      */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
         if (onlyClearsAndFlushesAtOnce(step)) {
@@ -84,7 +81,6 @@ final class ModelTlbs {
         return true;
     }
 
-    /** Translates the step's PTE writes to {@link MmuEvent}s, and also each flush that reaches the agent. */
     private static List<MmuEvent> eventsSeenBy(Agent agent, List<HardwareEvent> step, int contPtes) {
         List<MmuEvent> events = new ArrayList<>();
         for (HardwareEvent event : step) {
@@ -107,7 +103,6 @@ final class ModelTlbs {
         return events;
     }
 
-    /** Translates a PTE write of the model to the store that a real kernel would make. */
     static Stored stored(PteWritten written, int contPtes) {
         Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), contPtes);
         return new Stored(
@@ -119,7 +114,6 @@ final class ModelTlbs {
                 THE_THREAD);
     }
 
-    /** Translates a PTE of the model to an arm64 descriptor. Null, an invalid PTE, stays null. */
     static @Nullable Descriptor descriptor(@Nullable Translation pte) {
         return pte == null
                 ? null

@@ -11,7 +11,7 @@ import java.util.function.Function;
 
 /**
  * A named rule about the order of the {@link HardwareEvent}s within one step, such as "a PTE is flushed before it maps
- * another page". {@link Monitors} lists them all.
+ * another page".
  *
  * @param sentence the property in one positive sentence
  */
@@ -27,7 +27,6 @@ public record Monitor(String name, String sentence, Rationale rationale, KernelC
      * @param tagStates the tag flags of each frame
      */
     public record Context(Bounds bounds, Function<Pfn, TagState> tagStates) {
-        /** The context of a step from this state. */
         public static Context of(Machine before) {
             return new Context(before.bounds(), page -> before.page(page).tagState());
         }
@@ -39,7 +38,6 @@ public record Monitor(String name, String sentence, Rationale rationale, KernelC
         void judge(Context before, List<HardwareEvent> events, Checks checks);
     }
 
-    /** Checks one step, given the state before it and its events in order. */
     public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         rule.judge(Context.of(before), events, checks);
     }

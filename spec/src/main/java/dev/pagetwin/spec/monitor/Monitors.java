@@ -2,7 +2,6 @@ package dev.pagetwin.spec.monitor;
 
 import java.util.List;
 
-/** The list of all monitors. */
 public final class Monitors {
     /** All monitors, including those that only ask for review, in the order of reports. */
     public static final List<Monitor> DECLARED = List.of(
@@ -22,12 +21,10 @@ public final class Monitors {
             RaceMonitors.NO_LOST_DIRTY_BIT,
             RaceMonitors.LOCKLESS_READ_IS_CONSISTENT);
 
-    /** All monitors that fail a step. */
     public static final List<Monitor> ALL = DECLARED.stream()
             .filter(monitor -> monitor.rationale().justifiesFailure())
             .toList();
 
-    /** The monitors that only ask for review. */
     public static final List<Monitor> FOR_REVIEW = DECLARED.stream()
             .filter(monitor -> !monitor.rationale().justifiesFailure())
             .toList();

@@ -7,16 +7,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks a new, valid page table entry against the old entries that a TLB may still hold ({@link StaleTranslation}s).
- * {@link Tlb} calls this class for each such store. There are two rules:
+ * There are two rules:
  *
  * <ul>
  *   <li>Break-before-make: the new entry must not conflict with a stale one, for example by mapping another frame.
  *   <li>A thread that has cleared a contiguous block (PTEs with {@code PTE_CONT}) must flush it before it sets the
  *       block again with other permissions.
  * </ul>
- *
- * <p>A {@link Descriptor} is the value of a valid entry. An {@link Exemption} is a case in which Linux breaks a rule on
- * purpose, and which a run may accept.
  */
 final class NewEntryChecks {
     private final MmuChecks checks;
@@ -28,11 +25,7 @@ final class NewEntryChecks {
         this.bbmLevel = bbmLevel;
     }
 
-    /**
-     * Checks both rules for a store that writes {@code installed}.
-     *
-     * @param near the stale translations that may overlap the store's entry
-     */
+    /** @param near the stale translations that may overlap the store's entry */
     void check(Stored newStore, Descriptor installed, List<StaleTranslation> near) {
         for (StaleTranslation stale : near) {
             if (!stale.restored && isFromEarlierStoreToSameEntry(stale, newStore)) {
@@ -43,7 +36,7 @@ final class NewEntryChecks {
         if (wasInvalid && installed.contiguous()) {
             checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET); // for coverage: the rule applies here
         }
-        Breach conflict = findConflict(near, newStore, installed); // null if the rule is obeyed
+        Breach conflict = findConflict(near, newStore, installed);
         checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict);
     }
 
@@ -70,7 +63,6 @@ final class NewEntryChecks {
         stale.restored = isHarmlessInTlb(stale.held, installed);
     }
 
-    /** Returns the violation of break-before-make by the installed descriptor, or null. */
     private @Nullable Breach findConflict(List<StaleTranslation> near, Stored newStore, Descriptor installed) {
         for (StaleTranslation stale : near) {
             if (stale.restored || !stale.conflictsWith(newStore.entry(), installed)) {

@@ -9,9 +9,6 @@ import java.util.List;
 /**
  * Checks a step during which another CPU uses the page table. That CPU may store to a page, which sets a dirty bit, or
  * may read a PTE without taking the lock.
- *
- * <p>Each check is a {@link Monitor}: a rule about the list of {@code events} that one step has recorded. Its code
- * calls {@code checks.expect(holds, address)} for each event to which the rule applies.
  */
 final class RaceMonitors {
     /**

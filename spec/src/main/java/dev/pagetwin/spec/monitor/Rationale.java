@@ -32,17 +32,14 @@ public record Rationale(String source, Subject subject, String harm, String cons
         }
     }
 
-    /** A harm without a consequence. */
     Rationale(String source, Subject subject, String harm) {
         this(source, subject, harm, /* consequence= */ "");
     }
 
-    /** A harm without a consequence, which names an address or no place at all. */
     Rationale(String source, String harm) {
         this(source, Subject.ADDRESS, harm);
     }
 
-    /** Whether a violation is a failure, and not just a request for review. */
     public boolean justifiesFailure() {
         return !source.isEmpty() && !harm.isEmpty();
     }
@@ -58,7 +55,6 @@ public record Rationale(String source, Subject subject, String harm, String cons
         return consequence.isEmpty() ? effect : effect + ", so " + consequence;
     }
 
-    /** The harm and the source, as every report prints them. */
     public List<String> lines() {
         return List.of(
                 "harm: " + (harm.isEmpty() ? "none known" : generalHarm()),

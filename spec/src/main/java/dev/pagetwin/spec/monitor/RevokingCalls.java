@@ -12,18 +12,15 @@ import java.util.function.Predicate;
 
 /**
  * Checks that a system call which revokes access, such as munmap, does not return while a TLB still allows that access
- * ({@link MmuRule#OWED_FLUSH_IS_AWAITED}). {@link Tlb} passes the events to this class. The rule is about this race:
+ * ({@link MmuRule#OWED_FLUSH_IS_AWAITED}). The rule is about this race:
  *
  * <ol>
  *   <li>Reclaim clears a PTE, and defers the TLB flush. It now <em>owes</em> that flush.
  *   <li>Another thread calls munmap or mprotect on the page. It finds no valid PTE, and so has nothing to flush.
  *   <li>If that call returns before reclaim has flushed, the process can still access the page through the TLB.
  * </ol>
- *
- * <p>A {@link StaleTranslation} is the old value of an overwritten PTE, which a TLB may hold until the flush.
  */
 final class RevokingCalls {
-    /** Finds the translations of an address space that are stale now and match a predicate. */
     interface StaleLookup {
         List<StaleTranslation> find(int asid, Predicate<StaleTranslation> wanted);
     }
@@ -38,7 +35,6 @@ final class RevokingCalls {
         this.checks = checks;
     }
 
-    /** Starts a call, and notes the stale translations in its range that allow an access which the call revokes. */
     void begin(Revoking call, StaleLookup lookup) {
         List<StaleTranslation> owed = lookup.find(call.asid(), stale -> stale.isRevokedBy(call));
         byThread.put(call.thread(), new RunningCall(call, new HashSet<>(owed)));
@@ -51,8 +47,8 @@ final class RevokingCalls {
      * @param stale the old translation of that PTE
      */
     void changePlaceholder(Placeholder change, StaleTranslation stale) {
-        RunningCall running = byThread.get(change.thread()); // null if the thread is not in a revoking call
-        boolean threadOwesFlush = stale.store.thread() == change.thread(); // this thread has cleared the PTE
+        RunningCall running = byThread.get(change.thread());
+        boolean threadOwesFlush = stale.store.thread() == change.thread();
         if (threadOwesFlush) {
             // While the PTE holds a swap or migration entry, the page's contents are still needed.
             stale.contentsKept = change.set();

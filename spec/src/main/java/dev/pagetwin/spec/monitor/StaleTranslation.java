@@ -5,13 +5,9 @@ import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The old value of an overwritten page table entry, which a TLB may still hold. {@link Tlb} keeps one of these until
- * the entry is flushed, and meanwhile asks it whether an event, such as a new PTE or a freed frame, does harm.
+ * The old value of an overwritten page table entry, which a TLB may still hold.
  *
- * <p>Two fields are inherited. {@code held} is the old value, a {@link Descriptor}, which maps memory or points to the
- * next {@code table}. {@code store} is the store that overwrote it, at the place {@code store.entry()}.
- *
- * <p>A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which may share one TLB entry.
+ * <p>{@code held} is the old value, and {@code store} the store that overwrote it.
  */
 final class StaleTranslation extends AwaitingFlush {
     /**
@@ -41,7 +37,6 @@ final class StaleTranslation extends AwaitingFlush {
         super(store, held);
     }
 
-    /** Whether the store made the entry invalid, instead of giving it another valid value. */
     private boolean wasCleared() {
         return store.now() == null;
     }
@@ -124,7 +119,6 @@ final class StaleTranslation extends AwaitingFlush {
                 && allowsRevokedAccess(call);
     }
 
-    /** Whether user space can make an access through this translation that the call forbids. */
     boolean allowsRevokedAccess(MmuEvent.Revoking call) {
         // The call always forbids writes, and forbids reads too if reads() is set. Only a dirty descriptor lets a
         // write through.
@@ -143,7 +137,6 @@ final class StaleTranslation extends AwaitingFlush {
         return overlaps && !isStillMapped;
     }
 
-    /** Returns the violation to report when the flush has not come by the deadline. */
     Breach overdueBreach(MmuEvent deadline) {
         Stored latestStore = setAgain;
         if (latestStore != null && causesAtMostSpuriousFault(latestStore.now())) {

@@ -12,8 +12,7 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The stale translations of one address space, oldest first. A stale translation is an overwritten page table entry
- * that a TLB may still hold. {@link Tlb} adds one for each such entry, and drops it once flushed, restored or overdue.
+ * The stale translations of one address space, oldest first.
  *
  * <p>Exit and fork make one stale translation for every PTE, so scanning the whole list for every event would take
  * quadratic time. Two things avoid most scans of a long list: indexes by address and by frame, and the skipping of
@@ -42,7 +41,6 @@ final class StaleTranslations {
         handledEvents.clear();
     }
 
-    /** Tells the translations about a {@code TLBI} instruction. */
     void invalidate(Invalidated tlbi) {
         if (tlbi.asid() == Invalidated.ANY || tlbi.asid() == asid()) {
             for (int i = translations.size() - 1; i >= 0; i--) {
@@ -102,7 +100,6 @@ final class StaleTranslations {
         return translations.isEmpty();
     }
 
-    /** The translations that match, apart from restored ones. */
     List<StaleTranslation> matching(Predicate<StaleTranslation> wanted) {
         return translations.stream()
                 .filter(stale -> !stale.restored && wanted.test(stale))
@@ -126,7 +123,6 @@ final class StaleTranslations {
                 : byFrame.find(translations, frame / FRAMES_PER_KEY, (frame + frames - 1) / FRAMES_PER_KEY);
     }
 
-    /** The number of the aligned group of {@code CONT_PTES} entries that contains this entry. */
     private static long blockNumber(Entry entry) {
         return entry.page() / entry.block();
     }
@@ -139,14 +135,12 @@ final class StaleTranslations {
         private final ToLongFunction<StaleTranslation> key;
         private final Map<Long, List<StaleTranslation>> ptes = new HashMap<>();
         private final List<StaleTranslation> upperLevelEntries = new ArrayList<>();
-        /** How many translations, from the start of the list, are in the index already. */
         private int indexedCount;
 
         Index(ToLongFunction<StaleTranslation> key) {
             this.key = key;
         }
 
-        /** Indexes the translations added since the last call, and returns those with a key from first to last. */
         List<StaleTranslation> find(List<StaleTranslation> translations, long first, long last) {
             while (indexedCount < translations.size()) {
                 StaleTranslation stale = translations.get(indexedCount++);

@@ -24,7 +24,6 @@ final class SuspectedBreaches {
                 .add(breach);
     }
 
-    /** Reports the suspected violations of an address space that match the predicate, and forgets them. */
     void confirm(int asid, Predicate<Breach> isConfirmed) {
         List<Breach> suspects = byAsid.get(asid);
         if (suspects != null) {

@@ -13,8 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks that the tags of a new page are written ({@link MmuRule#TAGS_BEFORE_MAPPING}) and ordered by a barrier
- * ({@link MmuRule#BARRIER_AFTER_TAGS}) before a PTE <em>exposes</em> them, that is, gives user space access to them.
- * There are three violations:
+ * ({@link MmuRule#BARRIER_AFTER_TAGS}) before a PTE exposes them to user space. There are three violations:
  *
  * <ul>
  *   <li>a frame gets new data, and is exposed without new tags;
@@ -22,10 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>a frame gets new tags, and is exposed without a barrier in between.
  * </ul>
  *
- * <p>The input is a trace of {@link MmuEvent}s. {@link Filled} says that a frame was zeroed or copied to,
- * {@link TagsFilled} that its tags were written, and {@link Stored} that a page table entry was written. A fill does
- * not say whether its frame was newly allocated or already in use. To avoid false reports, this class compares
- * only the events of one thread, and forgets them when that thread returns to user space.
+ * <p>A {@link Filled} event does not say whether its frame was newly allocated or already in use. To avoid false
+ * reports, this class compares only the events of one thread, and forgets them when that thread returns to user space.
  */
 final class TagExposure {
     private final MmuChecks checks;
@@ -39,10 +36,8 @@ final class TagExposure {
      */
     private final Map<Long, TagsFilled> unexposedTags = new HashMap<>();
 
-    /** For each frame, the store that gave access to its tags. */
     private final Map<Long, Stored> exposed = new HashMap<>();
 
-    /** For each thread, the frames that it has added to the maps above. */
     private final Map<Long, Set<Long>> framesByThread = new HashMap<>();
 
     /** The frames whose tags were written since the last barrier. */
@@ -66,7 +61,6 @@ final class TagExposure {
         }
     }
 
-    /** Whether the event is a {@code DMB}, a store-release, or a {@code DSB} that is not limited to its own CPU. */
     private static boolean isBarrierForAllCpus(MmuEvent event) {
         return event instanceof MmuEvent.Ordered || (event instanceof MmuEvent.Barrier dsb && !dsb.local());
     }
@@ -88,7 +82,6 @@ final class TagExposure {
         }
     }
 
-    /** Whether a thread writes all tags of a frame that it has already exposed. */
     private boolean isInitialisedTooLate(TagsFilled tags, Stored exposingStore) {
         return tags.wholePage() && exposingStore.thread() == tags.thread() && !isExemptZeroPage(exposingStore.now());
     }
@@ -102,8 +95,8 @@ final class TagExposure {
     }
 
     private void applyStore(Stored store) {
-        Descriptor was = store.was(); // the old entry, or null if it was invalid
-        Descriptor now = store.now(); // the new entry, or null if it is invalid
+        Descriptor was = store.was();
+        Descriptor now = store.now();
         boolean wasExposing = was != null && was.exposesTags();
         boolean isExposing = now != null && now.exposesTags();
         // A store that changes neither the frame nor the access to its tags, such as write protection, is irrelevant.
@@ -122,7 +115,6 @@ final class TagExposure {
         }
     }
 
-    /** Checks both rules for one frame whose tags the store exposes. */
     private void checkAndExpose(long frame, Stored store) {
         Filled fill = dataWithoutTags.remove(frame);
         TagsFilled tags = unexposedTags.remove(frame);
@@ -167,7 +159,6 @@ final class TagExposure {
         framesByThread.computeIfAbsent(thread, _ -> new HashSet<>()).add(frame);
     }
 
-    /** Returns a violation, with the store that exposed the frame and the event that wrote its data or tags. */
     private static Breach breach(MmuRule rule, Stored store, @Nullable MmuEvent write) {
         return new Breach(rule, store, /* shortfall= */ null, /* flush= */ null, write);
     }

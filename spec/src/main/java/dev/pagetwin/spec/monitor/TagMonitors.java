@@ -11,13 +11,7 @@ import java.util.Map;
  * Checks the order in which a step writes memory tags: tags are written before they are declared valid, and only to
  * memory that is reserved for them.
  *
- * <p>Each check is a {@link Monitor}: a rule about the list of {@code events} that one step has recorded. Its arguments
- * are a name, the rule as a sentence, the rule's source and the harm of a violation, the way in which real kernels are
- * checked for it, and the code. The code calls {@code checks.expect(holds, location...)} wherever the rule applies.
- *
- * <p>Three of the rules are about dynamic tag storage, in which a <em>block</em> of memory holds either the tags of
- * other pages or ordinary data. A block is <em>reserved</em> when it changes to tags, and <em>released</em> when it
- * changes back.
+ * <p>A block of dynamic tag storage is reserved when it changes to tags, and released when it changes back.
  */
 final class TagMonitors {
     /**

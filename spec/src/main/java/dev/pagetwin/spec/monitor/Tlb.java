@@ -21,23 +21,19 @@ import java.util.function.Predicate;
  *   <li>Until then, it is a violation to install a conflicting entry ({@link NewEntryChecks}), to reuse the frame, or
  *       for the storing thread to return to user space ({@link FlushDeadlines}). See {@link Exemption} for exceptions.
  * </ol>
- *
- * <p>This class keeps the stale translations, and passes each event to the checks that need it.
  */
 final class Tlb {
     private final MmuChecks checks;
 
-    /** The stale translations by ASID. An address space without any has no entry. */
+    /** An address space without stale translations has no entry. */
     private final Map<Integer, StaleTranslations> staleByAsid = new LinkedHashMap<>();
 
-    /** Violations that are held back. They do no harm if their address space turns out to be exiting. */
     private final SuspectedBreaches suspects;
 
     private final NewEntryChecks newEntries;
     private final FlushDeadlines deadlines;
     private final DirtyBitChecks dirtyBits;
 
-    /** Checks the system calls that take access away, such as munmap. */
     private final RevokingCalls revokingCalls;
 
     Tlb(MmuChecks checks, int bbmLevel) {
@@ -52,24 +48,16 @@ final class Tlb {
     void apply(MmuEvent event) {
         switch (event) {
             case Stored store -> applyStore(store);
-            // A TLBI instruction.
             case Invalidated tlbi -> applyTlbi(tlbi);
-            // A DSB, which may complete a flush.
             case Barrier dsb -> updateAndRetire(dsb, stale -> stale.applyBarrier(dsb));
-            // A frame gets new content.
             case Filled fill -> checkReuse(fill, fill.frame(), /* frames= */ 1);
-            // Frames are freed or allocated.
             case MmuEvent.Recycled pages -> checkReuse(pages, pages.frame(), pages.frames());
-            // A call such as munmap begins.
             case MmuEvent.Revoking call -> revokingCalls.begin(call, this::staleIn);
-            // A swap or migration entry is set or cleared.
             case MmuEvent.Placeholder change -> changePlaceholder(change);
-            // A thread returns to user space.
             case Returned returned -> {
                 revokingCalls.end(returned, this::staleIn);
                 leaveKernel(returned);
             }
-            // No thread can run.
             case MmuEvent.Idle idle -> staleByAsid.values().forEach(space -> space.recordIdle(idle));
             // The address space was exiting, and is now gone.
             case MmuEvent.Ended ended -> suspects.settle(ended.asid());
@@ -77,10 +65,9 @@ final class Tlb {
         }
     }
 
-    /** Records the old entry as stale, and checks the new entry against the stale translations near it. */
     private void applyStore(Stored newStore) {
-        Descriptor was = newStore.was(); // null if the entry was invalid
-        Descriptor now = newStore.now(); // null if the entry becomes invalid
+        Descriptor was = newStore.was();
+        Descriptor now = newStore.now();
         dirtyBits.check(newStore);
         if (was != null && !newEntries.isHarmlessInTlb(was, now)) {
             staleByAsid
@@ -100,7 +87,6 @@ final class Tlb {
                 tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
     }
 
-    /** Handles a change of an invalid entry, such as a swap entry, whose old translation may still be in a TLB. */
     private void changePlaceholder(MmuEvent.Placeholder change) {
         for (StaleTranslation stale : staleNear(change.entry())) {
             boolean wasCleared = stale.store.now() == null;
@@ -110,7 +96,6 @@ final class Tlb {
         }
     }
 
-    /** Checks that no stale translation reaches frames that are freed or get new content. */
     private void checkReuse(MmuEvent event, long frame, long frames) {
         checks.countReached(MmuRule.NO_REUSE_BEFORE_FLUSH);
         for (StaleTranslations space : staleByAsid.values()) {
@@ -123,7 +108,6 @@ final class Tlb {
         }
     }
 
-    /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
         // The process runs again, so it was not exiting: report all violations that were held back for it.
         suspects.confirm(returned.asid(), _ -> true);
@@ -131,7 +115,6 @@ final class Tlb {
         updateAndRetire(returned, stale -> deadlines.reportIfOverdue(stale, returned));
     }
 
-    /** The stale translations that may overlap the entry. */
     private List<StaleTranslation> staleNear(MmuEvent.Entry entry) {
         StaleTranslations space = staleByAsid.get(entry.asid());
         return space == null ? List.of() : space.near(entry);
@@ -142,10 +125,6 @@ final class Tlb {
         return space == null ? List.of() : space.matching(wanted);
     }
 
-    /**
-     * Passes each stale translation to {@code update}, which may change or report it, and returns true to retire it.
-     * An address space that has no stale translation left is removed from the map.
-     */
     private void updateAndRetire(MmuEvent event, Predicate<StaleTranslation> update) {
         if (!staleByAsid.isEmpty()) {
             staleByAsid.values().removeIf(space -> space.retire(event, update));

@@ -13,13 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Checks that a step of the model flushes the TLB where it must. Each check is a {@link Monitor}: a rule about the
- * {@code events} of one step, here the PTEs that the step has written and the ranges that it has flushed.
- *
- * <p>For the rules about stale TLB entries, {@link ModelTlbs} does the real work. It converts each {@code PteWritten}
- * to an {@link MmuEvent}, and finds the violations ({@link Breach}) among those. The monitor then calls
- * {@code checks.expect(holds, address)} for every PTE to which the rule applies, and not just for the violations, so
- * that the coverage report shows how often the rule was tested.
+ * Checks that a step of the model flushes the TLB where it must. A monitor makes a check for every PTE to which its
+ * rule applies, not just for the violations, so that the coverage report shows how often the rule was tested.
  */
 final class TlbMonitors {
     /** Before a PTE maps another page, or a mapping of another size, the old PTE is cleared and flushed. */
@@ -85,7 +80,6 @@ final class TlbMonitors {
         return now != null && (!onlyContpte || now.contiguous());
     }
 
-    /** Whether one of the violations says that this write came before the old entry was flushed. */
     private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
         for (Breach breach : breaches) {
             MmuEvent tooEarly = breach.other();

@@ -18,7 +18,6 @@ public @interface Operation {
      */
     String kernel();
 
-    /** The initiator of the step. */
     Actor by() default Actor.KERNEL;
 
     /** The kind of activity that the step may complete. The progress check follows such steps of the kernel. */

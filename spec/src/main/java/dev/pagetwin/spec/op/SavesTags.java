@@ -5,6 +5,5 @@ public interface SavesTags {
     /** The allocations of this step that fail. */
     Op.Alloc tagalloc();
 
-    /** The same step with other failing allocations. */
     Op withTagalloc(Op.Alloc failing);
 }

@@ -22,11 +22,7 @@ record FeatureRule(String section, String key, List<String> items, List<String> 
     private static final Set<String> SIZES =
             Set.of("mms", "vas", "pages", "slots", "tags", "data", "offsets", "order", "cont", "tag-pages");
 
-    /**
-     * Parses the text that follows the key.
-     *
-     * @throws IllegalArgumentException if the key or an item is unknown
-     */
+    /** @throws IllegalArgumentException if the key or an item is unknown */
     static FeatureRule parse(String section, String key, String text) {
         String[] itemsAndConditions = text.split(" +if ");
         String separator = key.equals("size") ? " " : ", ";
@@ -69,7 +65,6 @@ record FeatureRule(String section, String key, List<String> items, List<String> 
         return names;
     }
 
-    /** Whether the rule applies to a preset that includes these sections. */
     boolean appliesTo(Set<String> included) {
         return included.contains(section) && conditions.stream().allMatch(condition -> holds(condition, included));
     }

@@ -25,11 +25,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Tests whether a feature, such as fork or mremap, acts on a page. {@link Meeting} uses these tests to confirm that a
- * search reaches a state in which several features act on one page at once.
+ * Tests whether a feature, such as fork or mremap, acts on a page, for {@link Meeting}.
  *
  * <p>A feature counts if it acts now, can act in the next step, or has left a trace. The tests for a trace rely on the
- * <em>preset</em>, the small model that is searched, having no other way to leave it. {@link #isMoved} is an example.
+ * preset having no other way to leave it.
  */
 final class FeatureSigns {
     private FeatureSigns() {}
@@ -54,7 +53,7 @@ final class FeatureSigns {
     static boolean isInWholeBlock(UserPage page) {
         Machine m = page.m();
         int blockSize = m.bounds().contPtes();
-        Va start = Va.of(page.va().index() / blockSize * blockSize); // rounded down to the block
+        Va start = Va.of(page.va().index() / blockSize * blockSize);
         Pte.Present first = page.space().present(start);
         if (first == null || !m.bounds().inRange(start, blockSize)) {
             return false;
@@ -160,7 +159,6 @@ final class FeatureSigns {
         return page.folioIs(Folio::large);
     }
 
-    /** Whether khugepaged has locked the page's PTE. */
     static boolean isBeingCollapsed(UserPage page) {
         return page.space().call() instanceof Call.Collapsing collapse && collapse.ptesLocked(page.va());
     }
@@ -184,7 +182,6 @@ final class FeatureSigns {
                 || hasNoLargeFolios;
     }
 
-    /** Whether the folio is lazyfree, or {@code MADV_FREE} can be applied in the next step. */
     static boolean isFreedLazily(UserPage page) {
         return page.folioIs(Folio::lazyFree)
                 || canRunNext(new LazyFree.Mark(page.mm(), page.va()), page.m())

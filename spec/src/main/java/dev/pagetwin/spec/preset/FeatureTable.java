@@ -12,12 +12,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses {@code features.txt}, which says what a small model needs in order to test each <em>feature</em>, such as
- * {@code swap}. The file has a section for each feature. What several features share is in a section called a
- * <em>part</em>, such as {@code LARGE} for large folios.
- *
- * <p>Most lines of a section are {@link FeatureRule}s, from which {@link PresetGenerator} makes such a model, a
- * {@link Preset}, for any combination of features.
+ * Parses {@code features.txt}, which says what a preset needs in order to test each feature. The file has a section for
+ * each feature. What several features share is in a section called a part, such as {@code LARGE} for large folios.
  */
 final class FeatureTable {
     static final String FILE = "features.txt";
@@ -26,14 +22,12 @@ final class FeatureTable {
 
     private final Map<String, Feature> features = new LinkedHashMap<>();
     private final List<FeatureRule> rules = new ArrayList<>();
-    /** For each pair of features that cannot be combined, the reason. */
     private final Map<Set<String>, String> conflicts = new HashMap<>();
-    /** The combinations of three features that {@code triples} lines name. */
     private final List<List<String>> triples = new ArrayList<>();
 
     // These three are used only during parsing.
     private String currentSection = PresetGenerator.BASE;
-    private final Set<String> definedSections = new HashSet<>(Set.of(PresetGenerator.MANY)); // MANY is built in
+    private final Set<String> definedSections = new HashSet<>(Set.of(PresetGenerator.MANY));
     private final Set<String> mentionedSections = new TreeSet<>();
 
     private FeatureTable() {}
@@ -74,7 +68,7 @@ final class FeatureTable {
         String[] nameAndAbout = SPACES.split(text, 2);
         String name = nameAndAbout[0];
         beginSection(name);
-        features.put(name, new Feature(name, nameAndAbout[1], /* needs= */ "")); // a later line calls setNeeds
+        features.put(name, new Feature(name, nameAndAbout[1], /* needs= */ ""));
     }
 
     /** Records the prose that says what the current feature needs. Does nothing for a part. */
@@ -113,13 +107,12 @@ final class FeatureTable {
         return List.copyOf(triples);
     }
 
-    /** Why two different features cannot both act on one page, or null if they can. */
     @Nullable
     String conflict(String first, String second) {
         return conflicts.get(Set.of(first, second));
     }
 
-    /** Generates the preset that combines these features. The caller has checked that they exist. */
+    /** The caller has checked that the features exist. */
     Preset generate(List<String> names) {
         return new PresetGenerator(rules).generate(names);
     }

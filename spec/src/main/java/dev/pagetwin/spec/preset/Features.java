@@ -10,15 +10,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The features of {@code features.txt}, such as swap and fork, and their combinations. Each combination is a generated
  * {@link Preset} with a name like {@code swap+fork}: a small model in which those features can act on the same page.
- * The features are then said to <em>meet</em>. Some pairs of features can never meet, and have no preset.
+ * The features are then said to meet. Some pairs of features can never meet, and have no preset.
  */
 public final class Features {
     private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
 
-    /** All features, in the order of the table. */
     public static final List<Feature> ALL = TABLE.features();
 
-    /** The names of {@link #ALL}. */
     public static final List<String> NAMES = ALL.stream().map(Feature::name).toList();
 
     /** The features whose kernel code a user can replace with a mechanism of their own, to have it checked. */
@@ -69,7 +67,6 @@ public final class Features {
         return NAMES.containsAll(names) ? names : List.of();
     }
 
-    /** The presets of all compatible pairs of features that the predicate accepts. */
     static List<Preset> pairs(Predicate<List<String>> wanted) {
         return pairsOf(NAMES).stream()
                 .filter(wanted)
@@ -78,7 +75,6 @@ public final class Features {
                 .toList();
     }
 
-    /** The pairs that have a {@link #conflict}. */
     public static List<List<String>> incompatiblePairs() {
         return pairsOf(NAMES).stream().filter(pair -> conflict(pair) != null).toList();
     }

@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The swap and large folio operations that each Linux release lacks. The specification allows the behaviour of all
- * releases. A <em>preset</em> is a named configuration of the model: its size and its enabled operations. A suffix in
- * its name, as in {@code tiny-large-swap-in@linux-7.3}, disables the operations that one release lacks.
+ * releases. A suffix in a preset's name, as in {@code tiny-large-swap-in@linux-7.3}, disables the operations that one
+ * release lacks.
  *
  * <p>Each constant lists the release's name, and then what the release lacks: whole operations ({@code large-reuse}),
  * or one value of an argument ({@code split into=2}, a split into folios of order 2).
@@ -68,10 +68,9 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> lacking;
 
-    /** The names of the operations that {@link #lacking} mentions. They make {@link #supports} faster. */
+    /** The operations that {@link #lacking} mentions, which make {@link #supports} faster. */
     private final Set<String> restrictedOperations;
 
-    /** @param lacking the operations and argument values that the release lacks */
     LinuxRelease(String text, String... lacking) {
         this.text = text;
         this.lacking = Set.of(lacking);
@@ -89,7 +88,6 @@ public enum LinuxRelease {
         return text;
     }
 
-    /** The release with this text, or null. */
     static @Nullable LinuxRelease named(String text) {
         return Stream.of(values())
                 .filter(release -> release.text.equals(text))
@@ -104,7 +102,6 @@ public enum LinuxRelease {
         return named("linux-" + majorAndMinor);
     }
 
-    /** Whether this release has the operation, with these values of its arguments. */
     public boolean supports(Op op) {
         OpKind kind = Ops.kindOf(op);
         if (!restrictedOperations.contains(kind.name())) {
@@ -114,14 +111,13 @@ public enum LinuxRelease {
                 && kind.args().stream().noneMatch(arg -> lacking.contains(Preset.formatArgument(kind, arg, op)));
     }
 
-    /** The preset restricted to the named release, or null if the release is unknown. */
     static @Nullable Preset restrict(Preset preset, String text) {
         LinuxRelease release = named(text);
         return release == null ? null : release.restrict(preset);
     }
 
     private Preset restrict(Preset preset) {
-        Profile original = preset.bounds().profile(); // the kernel's configuration
+        Profile original = preset.bounds().profile();
         // The operation flush-slot drains the swap slot cache, so a release without it has no such cache.
         boolean hasSlotCache = original.slotCache() && !lacking.contains("flush-slot");
         Profile releaseProfile = new Profile(

@@ -12,13 +12,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides whether some features, such as swap and fork, <em>meet</em> in a state of the model: all of them are at work
- * on the same page of one process. A search of the model {@code swap+fork} has tested that combination only if it
- * reaches such a state.
+ * Decides whether some features, such as swap and fork, meet in a state: all of them are at work on the same page of
+ * one process. A search of the model {@code swap+fork} has tested that combination only if it reaches such a state.
  *
- * <p>Each feature has a <em>sign</em>: a test of whether it is at work on a given page. Two features such as mremap and
- * mprotect can never be in progress together, since a process makes one system call at a time. So a sign also accepts
- * the lasting effect of an earlier call, such as a page's new address after mremap.
+ * <p>Each feature has a sign: a test of whether it is at work on a given page. Two features such as mremap and mprotect
+ * can never be in progress together, since a process makes one system call at a time. So a sign also accepts the
+ * lasting effect of an earlier call, such as a page's new address after mremap.
  */
 public final class Meeting {
     /**
@@ -30,16 +29,12 @@ public final class Meeting {
 
     private final List<Predicate<UserPage>> signs;
 
-    /**
-     * Prepares to test whether these features meet.
-     *
-     * @throws IllegalArgumentException if a feature is unknown
-     */
+    /** @throws IllegalArgumentException if a feature is unknown */
     public Meeting(List<String> features) {
         this.signs = features.stream().map(feature -> sign(feature, features)).toList();
     }
 
-    /** Whether all the features are at work on one page in the state {@code m}. False if there are no features. */
+    /** False if there are no features. */
     public boolean happensIn(Machine m) {
         if (signs.isEmpty()) {
             return false;
@@ -67,7 +62,6 @@ public final class Meeting {
         return true;
     }
 
-    /** The sign of one feature, when it is part of the combination {@code features}. */
     private static Predicate<UserPage> sign(String feature, List<String> features) {
         return switch (feature) {
             case "swap", "async-swap", "adi" -> page -> page.slot() != null;
@@ -80,7 +74,7 @@ public final class Meeting {
             case "migration" -> page -> page.folioIs(folio -> folio.lock() == FolioLock.MIGRATION);
             case "swapoff" -> FeatureSigns::isInSwapoff;
 
-            case "shmem" -> page -> page.offset() != null; // the page has an offset in the shmem file
+            case "shmem" -> page -> page.offset() != null;
             case "split" -> FeatureSigns::isIsolatedForSplit;
             // A collapse neither starts from a PMD mapping nor creates one. So thp and collapse meet only while
             // khugepaged collapses a THP that is mapped by PTEs, as it is after a PMD split. A folio does not record

@@ -21,14 +21,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * enabled operation, with all values of its arguments, in every state. With all operations, even a tiny model has too
  * many states for that, so each preset picks a few.
  *
- * <p>Operations are enabled by kernel <em>path</em>, the part of an operation's name before the dot: the path
- * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values can
- * then be disabled again.
+ * <p>Operations are enabled by kernel path, the part of an operation's name before the dot: the path {@code reclaim}
+ * has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values can then be disabled
+ * again.
  *
  * @param name such as {@code tiny-swap} for a hand-written preset, or {@code swap+fork} for a preset that is generated
  *     from the features swap and fork
- * @param description a one-line description
- * @param bounds the size
  * @param paths the enabled paths beyond {@link #CORE}
  * @param disabled the disabled operations, such as {@code munmap}, and argument values, such as {@code mmap len=2}
  */
@@ -66,7 +64,6 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
             .filter(path -> !CORE.contains(path) && !path.equals(STORAGE))
             .collect(Collectors.toUnmodifiableSet());
 
-    /** A preset with only the {@link #CORE} paths. */
     public Preset(String name, String description, Bounds bounds, Set<String> disabled) {
         this(name, description, bounds, Set.of(), disabled);
     }
@@ -85,12 +82,10 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
         return !disabled.contains(kind.name()) && enablesPath(kind.codePath());
     }
 
-    /** Whether an argument may have this value. */
     public boolean enables(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
         return disabled.isEmpty() || !disabled.contains(disabledEntry(kind, arg, value));
     }
 
-    /** The names of the enabled operations. */
     public List<String> operations() {
         return Ops.KINDS.stream()
                 .filter(this::enables)
@@ -141,7 +136,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
      */
     public static Op basicFormOf(Op step) {
         Op withoutRace = Raced.withoutRace(step);
-        if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
+        if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) {
             return save.withTagalloc(Op.Alloc.FAILS);
         }
         return withoutRace;
@@ -149,7 +144,6 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
 
     // ---- variants
 
-    /** This preset with other bounds. */
     public Preset withBounds(Bounds value) {
         return new Preset(name, description, value, paths, disabled);
     }
@@ -175,10 +169,6 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
         return hasContpte() && !name.contains("@" + bounds.profile().cpu().text());
     }
 
-    /**
-     * This preset without <em>races</em>. In a race another CPU accesses memory in the middle of a step. Trace files
-     * write that as the step's argument {@code race=}.
-     */
     public Preset withoutRaces() {
         Set<String> alsoRaces = new HashSet<>(disabled);
         alsoRaces.add(Raced.ARGUMENT);
@@ -191,7 +181,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
     }
 
     private boolean hasContpte() {
-        return bounds.cont() > 1; // the number of PTEs in a contpte block
+        return bounds.cont() > 1;
     }
 
     // ---- what the name says

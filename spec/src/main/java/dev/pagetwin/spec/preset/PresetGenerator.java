@@ -13,9 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Generates the {@link Preset} (the sizes and enabled operations of a small model) for a combination of features, such
- * as swap and fork. It finds the sections of {@code features.txt} that those features include, and merges the
- * {@link FeatureRule}s of these sections.
+ * Generates the {@link Preset} for a combination of features, by merging the {@link FeatureRule}s of the sections of
+ * {@code features.txt} that they include.
  */
 final class PresetGenerator {
     /** The section that every preset includes. */
@@ -30,7 +29,7 @@ final class PresetGenerator {
         this.rules = rules;
     }
 
-    /** Generates the preset that combines these features. The caller has checked that they exist. */
+    /** The caller has checked that the features exist. */
     Preset generate(List<String> features) {
         Set<String> sections = includedSections(features);
         Bounds bounds = bounds(items("size", sections), profile(items("set", sections)));
@@ -72,7 +71,6 @@ final class PresetGenerator {
         return sections;
     }
 
-    /** The items of all rules that have this key, and apply to a preset with these sections. */
     private List<String> items(String key, Set<String> sections) {
         return rules.stream()
                 .filter(rule -> rule.key().equals(key) && rule.appliesTo(sections))
@@ -80,7 +78,6 @@ final class PresetGenerator {
                 .toList();
     }
 
-    /** The paths that a preset must enable for these operations. The other paths need no enabling. */
     private static Set<String> optionalPathsOf(Set<String> operations) {
         return operations.stream()
                 .map(name -> TableText.operation(name).codePath())
@@ -88,7 +85,6 @@ final class PresetGenerator {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The operations that the preset's paths enable, although they are not wanted. */
     private static Set<String> unwantedOperations(Preset preset, Set<String> wanted) {
         Set<String> unwanted = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {

@@ -17,8 +17,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Parses {@code presets.txt}, which has the hand-written presets. A <em>preset</em> is a named configuration of the
- * model: its sizes ({@link Bounds}) and its enabled operations.
+ * Parses {@code presets.txt}, which has the hand-written presets.
  *
  * <p>Each preset is a row with its name, sizes and kernel configuration, followed by indented lines:
  *
@@ -30,8 +29,7 @@ import java.util.regex.Pattern;
  *     off    SWAPOFF, madvise, mmap mte=no
  * </pre>
  *
- * <p>{@code on} enables kernel paths. A path is a set of operations with a common prefix, such as {@code mremap} and
- * {@code mremap.move-pte}. {@code off} disables single operations or argument values.
+ * <p>{@code on} enables kernel paths. {@code off} disables single operations or argument values.
  *
  * <p>There are three other kinds of line. {@code group} gives a name, such as SWAPOFF above, to a list of operations.
  * {@code alias} gives an old name of a preset. {@code twins} names enlarged copies of presets, which {@link Widening}
@@ -63,9 +61,7 @@ final class PresetTable {
 
     private static final Pattern SPACES = Pattern.compile(" +");
 
-    /** For each group's name, its operations, separated by commas. */
     private final Map<String, String> groups = new HashMap<>();
-    /** For each old name of a preset, the current name. */
     private final Map<String, String> aliases = new HashMap<>();
 
     private final List<Preset> presets = new ArrayList<>();
@@ -88,12 +84,10 @@ final class PresetTable {
         return List.copyOf(presets);
     }
 
-    /** The names of the enlarged presets that {@code twins} lines define, such as {@code wide-3mms-swap+fork}. */
     List<String> widenedNames() {
         return List.copyOf(widenedNames);
     }
 
-    /** The name that an alias stands for; any other name stands for itself. */
     String resolveAlias(String name) {
         return aliases.getOrDefault(name, name);
     }
@@ -122,7 +116,6 @@ final class PresetTable {
         }
     }
 
-    /** Applies an indented line to the preset above it. */
     private Preset withProperty(Preset preset, String key, String value) {
         return switch (key) {
             case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.disabled());
@@ -141,13 +134,13 @@ final class PresetTable {
 
     /** Parses a row: the name, seven sizes, a key of {@link #PROFILES}, and optional bounds as {@code key=value}. */
     private static Bounds bounds(String[] row) {
-        int mms = Integer.parseInt(row[1]); // processes
-        int vas = Integer.parseInt(row[2]); // virtual pages per process
-        int pages = Integer.parseInt(row[3]); // page frames
-        int slots = Integer.parseInt(row[4]); // swap slots
-        int granules = Integer.parseInt(row[5]); // tags per page
-        int tags = Integer.parseInt(row[6]); // possible values of a tag
-        int data = Integer.parseInt(row[7]); // possible values of a page's data
+        int mms = Integer.parseInt(row[1]);
+        int vas = Integer.parseInt(row[2]);
+        int pages = Integer.parseInt(row[3]);
+        int slots = Integer.parseInt(row[4]);
+        int granules = Integer.parseInt(row[5]);
+        int tags = Integer.parseInt(row[6]);
+        int data = Integer.parseInt(row[7]);
         String profileName = row[PROFILE_COLUMN];
         Profile profile = TableText.require(PROFILES.get(profileName), "unknown swap profile " + profileName);
         Bounds bounds = new Bounds(mms, vas, pages, slots, granules, tags, data, profile);
@@ -160,15 +153,14 @@ final class PresetTable {
 
     private static Bounds withOptionalBound(Bounds bounds, String key, String value) {
         return switch (key) {
-            case "offsets" -> bounds.withOffsets(Integer.parseInt(value)); // pages of the shmem file
-            case "order" -> bounds.withOrder(Integer.parseInt(value)); // the largest order of a folio
-            case "devices" -> bounds.withDevices(Integer.parseInt(value)); // swap devices
-            case "cont" -> bounds.withCont(Integer.parseInt(value)); // PTEs in a contpte block
-            // The regions say which frames hold the tags of which pages.
+            case "offsets" -> bounds.withOffsets(Integer.parseInt(value));
+            case "order" -> bounds.withOrder(Integer.parseInt(value));
+            case "devices" -> bounds.withDevices(Integer.parseInt(value));
+            case "cont" -> bounds.withCont(Integer.parseInt(value));
             case "regions" ->
                 bounds.withRegions(
                         TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
-            case "claim" -> { // when a page's memory for tags is reserved
+            case "claim" -> {
                 Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
                 yield bounds.withProfile(bounds.profile().withClaim(claim));
             }
@@ -176,7 +168,6 @@ final class PresetTable {
         };
     }
 
-    /** Parses an {@code on} line: the kernel paths, such as {@code mremap}, to enable beyond {@link Preset#CORE}. */
     private static Set<String> paths(String list) {
         Set<String> paths = list.equals("ALL") ? Preset.OPTIONAL_PATHS : Set.of(list.split(", "));
         if (!Preset.OPTIONAL_PATHS.containsAll(paths)) {

@@ -8,8 +8,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds presets by name. A <em>preset</em> is a configuration of the model: its size, and the operations that are
- * enabled. There are three sorts:
+ * Finds presets by name. There are three sorts of preset:
  *
  * <ul>
  *   <li>generated from a combination of {@link Features}, such as {@code swap+fork};
@@ -17,14 +16,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>written by hand in {@code presets.txt}, such as {@code tiny-swap}.
  * </ul>
  *
- * <p>A <em>family</em> is a named group of presets. The families {@code pairs} and {@code triples} combine two or three
+ * <p>A family is a named group of presets. The families {@code pairs} and {@code triples} combine two or three
  * features, {@code core} has some of the pairs, and {@code wide} has the enlarged presets. A hand-written preset
  * belongs to the family with which its name begins, such as {@code tiny} or {@code medium}.
  */
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
 
-    /** The presets of {@code presets.txt}, in its order. */
     public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
     /** A holder class, so that these presets are generated only when they are needed. */
@@ -85,7 +83,6 @@ public final class Presets {
         return restrict(unrestricted, name.substring(suffixStart + 1));
     }
 
-    /** The preset restricted to the CPU or release that the suffix names, or null if that is impossible. */
     private static @Nullable Preset restrict(Preset preset, String suffix) {
         Cpu cpu = Cpu.named(suffix);
         if (cpu != null) {
@@ -104,7 +101,7 @@ public final class Presets {
                 return null;
             }
             Preset generated = Features.preset(features);
-            Widening widening = Widening.in(name); // the rule that enlarges the preset, if the name begins with wide-
+            Widening widening = Widening.in(name);
             return widening == null ? generated : widening.enlarge(generated);
         }
         return HAND_WRITTEN.stream()
@@ -140,7 +137,6 @@ public final class Presets {
                 .toList();
     }
 
-    /** The members of a family, or an empty list if there is no such family. */
     public static List<Preset> members(String family) {
         return switch (family) {
             case "pairs" -> Features.pairs(_ -> true);
@@ -161,7 +157,6 @@ public final class Presets {
         return hasReplaceableFeature(pair) && (Features.PTE_CHANGES.contains(second) || pair.contains("shmem"));
     }
 
-    /** Whether the list has a feature whose code a user can replace: swap, tag-storage or contpte. */
     private static boolean hasReplaceableFeature(List<String> features) {
         return !Collections.disjoint(features, Features.SUBJECTS);
     }

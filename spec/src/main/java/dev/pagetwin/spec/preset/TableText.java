@@ -28,7 +28,6 @@ final class TableText {
 
     private TableText() {}
 
-    /** The text of a resource in this package. */
     static String read(String file) {
         try (InputStream in = require(TableText.class.getResourceAsStream(file), file + " is missing")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
@@ -45,7 +44,7 @@ final class TableText {
      * @throws IllegalArgumentException with the line, if one is malformed
      */
     static void forEachLine(String file, String text, Consumer<String> parser) {
-        String joined = text.replaceAll(",\\R +", ", "); // replaces a comma, a line break and the indentation
+        String joined = text.replaceAll(",\\R +", ", ");
         for (String line : joined.lines().toList()) {
             try {
                 if (!line.isBlank() && !line.strip().startsWith("#")) {
@@ -81,7 +80,7 @@ final class TableText {
         List<String> listedValues = List.of(words[2].split("\\|"));
         List<String> disabledValues = listedValues;
         if (item.contains("!=")) {
-            disabledValues = arg.domain(bounds).stream() // all values that the argument can have
+            disabledValues = arg.domain(bounds).stream()
                     .map(Preset::formatValue)
                     .filter(value -> !listedValues.contains(value))
                     .toList();

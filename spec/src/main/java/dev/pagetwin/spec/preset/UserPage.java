@@ -31,7 +31,7 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     @Nullable
     Offset offset() {
-        return m.offset(mm, va); // the page's offset in the shmem file, or null for a private page
+        return m.offset(mm, va);
     }
 
     /**
@@ -59,7 +59,6 @@ record UserPage(Machine m, MmId mm, Va va) {
         return mapped == null ? swapEntry() : m.slotOf(mapped);
     }
 
-    /** The slot of the page's swap entry, in the page table or in the shmem file, or null. */
     private @Nullable SlotId swapEntry() {
         if (pte() instanceof Pte.Swap entry) {
             return entry.slot();
@@ -68,14 +67,12 @@ record UserPage(Machine m, MmId mm, Va va) {
         return offset == null ? null : m.file().swapped(offset);
     }
 
-    /** Whether the data or tags that were last stored differ from those of another page. */
     boolean differsFrom(UserPage other) {
         Content mine = m.stored(mm, va);
         Content theirs = m.stored(other.mm, other.va);
         return mine.data() != theirs.data() || !mine.tags().equals(theirs.tags());
     }
 
-    /** Whether the page is in memory, and its folio passes the test. */
     boolean folioIs(Predicate<Folio> test) {
         Pfn frame = frame();
         return frame != null && !m.free(frame) && test.test(m.folio(frame));
@@ -90,7 +87,6 @@ record UserPage(Machine m, MmId mm, Va va) {
         return pte() instanceof Pte.Zero;
     }
 
-    /** Whether both pages are in the same frame or the same swap slot, or both map the zero page. */
     boolean sharesWith(UserPage other) {
         boolean sharesFrame = frame() != null && Objects.equals(frame(), other.frame());
         boolean sharesSlot = slot() != null && Objects.equals(slot(), other.slot());

@@ -15,13 +15,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rules that make a preset slightly larger. A <em>preset</em> is a small configuration of the model, in which a
- * search visits every state. Most presets have one swap slot and at most two processes, and so cannot show a bug that
- * needs more.
+ * The rules that make a preset slightly larger. Most presets have one swap slot and at most two processes, and so
+ * cannot show a bug that needs more.
  *
- * <p>The larger preset is called a <em>twin</em>; it has nothing to do with the class {@code Twin}. It allows every
- * step that the original allows. Its name is the original's with a prefix, as in {@code wide-3mms-swap+fork}. Each rule
- * has a <em>goal</em>: a state that only the twin can reach. A search of the twin must find such a state.
+ * <p>The larger preset is called a twin; it has nothing to do with the class {@code Twin}. It allows every step that
+ * the original allows. Its name is the original's with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a
+ * goal: a state that only the twin can reach. A search of the twin must find such a state.
  */
 public enum Widening {
     /** For a preset that swaps and has one swap slot: adds a second slot, and a second page to fill it. */
@@ -34,10 +33,9 @@ public enum Widening {
     public static final String FAMILY = "wide";
 
     /**
-     * The kernel paths that may work on the second page, if a twin gets one. A path is the part of an operation's name
-     * before the dot. These paths fault a page in, migrate it, and swap it out and in. Other paths may not name the
-     * second address, since two pages with every operation would square the number of states. The exception is
-     * mprotect, if mmap cannot make a tagged VMA.
+     * The kernel paths that may work on the second page, if a twin gets one. These paths fault a page in, migrate it,
+     * and swap it out and in. Other paths may not name the second address, since two pages with every operation would
+     * square the number of states. The exception is mprotect, if mmap cannot make a tagged VMA.
      */
     private static final Set<String> PATHS_OF_SECOND_PAGE =
             Set.of("mmap", "fault", "zero-page", "shmem", "migrate", "reclaim", "pageout", "swap-in", "unuse");
@@ -50,7 +48,6 @@ public enum Widening {
         this.goal = goal;
     }
 
-    /** Returns the rule whose prefix the preset's name has, or null if the preset is no twin. */
     public static @Nullable Widening in(String presetName) {
         for (Widening widening : values()) {
             if (presetName.startsWith(widening.prefix)) {
@@ -79,7 +76,7 @@ public enum Widening {
         }
         Bounds wider = widen(original.bounds());
         Set<String> disabled = new HashSet<>(original.disabled());
-        if (wider.vas() > original.bounds().vas()) { // the twin has gained a virtual page
+        if (wider.vas() > original.bounds().vas()) {
             disabled.addAll(disabledAtSecondAddress(original));
         }
         String description = original.description() + ", and " + goal;
@@ -134,7 +131,6 @@ public enum Widening {
                 || (needsMprotectForTags && kind.codePath().equals("mprotect"));
     }
 
-    /** Whether a state has reached the {@link #goal}. */
     public boolean goalIsReachedIn(Machine m) {
         return switch (this) {
             case TWO_SLOTS -> hasTwoPagesInSwap(m);

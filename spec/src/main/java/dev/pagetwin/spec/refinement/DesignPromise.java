@@ -1,9 +1,6 @@
 package dev.pagetwin.spec.refinement;
 
-/**
- * The properties that every step of a <em>design</em> must have, besides the invariants and the monitors. A design is a
- * user's own mechanism for tags or contpte, which core mm calls through hooks.
- */
+/** The properties that every step of a design must have, besides the invariants and the monitors. */
 public enum DesignPromise {
     RESULTS(
             "StepsHaveTheirResults",
@@ -31,12 +28,10 @@ public enum DesignPromise {
         this.sentence = sentence;
     }
 
-    /** The name in reports and counterexamples. */
     public String property() {
         return property;
     }
 
-    /** The promise in one sentence. */
     public String sentence() {
         return sentence;
     }

@@ -12,9 +12,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a <em>design</em> differs from the specification only in allowed ways. A design is a user's own
- * mechanism for tags or contpte, whereas the specification describes arm64's. The checker takes each step in both, and
- * asks this class about any difference. A design is free to choose:
+ * Decides whether a design differs only in allowed ways from the specification, which describes arm64's mechanism. A
+ * design is free to choose:
  *
  * <ol>
  *   <li>how often saving tags allocates, and whether its store of saved tags can be full ({@link TagSaveFailures});
@@ -26,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>After each step the specification copies these choices into its own state. It still knows what programs stored, so
- * its invariants catch a lost tag. Any other difference breaks a {@link DesignPromise}, a rule for all designs.
+ * its invariants catch a lost tag. Any other difference breaks a {@link DesignPromise}.
  */
 public final class Refinement {
     private Refinement() {}
@@ -43,7 +42,6 @@ public final class Refinement {
         return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM; // CORE_MM: any other difference
     }
 
-    /** The specification's state with the design's tags, tag flags, tag storage, saved tags and waiting PTEs. */
     private static Machine withChoicesOfDesign(Machine specified, Machine design) {
         IdMap<Pfn, Page> pages =
                 IdMap.of(specified.bounds().pfns(), pfn -> withTagsAndStorageOf(design.page(pfn), specified.page(pfn)));
@@ -60,9 +58,8 @@ public final class Refinement {
     }
 
     /**
-     * A design may reserve the memory for a page's tags later than arm64 does. Until then the design's PTE
-     * <em>waits</em>: it is {@code PROT_NONE}. Where the specification's PTE gives access to the tags instead, this
-     * makes it wait too.
+     * A design may reserve the memory for a page's tags later than arm64 does. Until then the design's PTE waits: it is
+     * {@code PROT_NONE}. Where the specification's PTE gives access to the tags instead, this makes it wait too.
      */
     private static Machine withWaitingPtesOf(Machine design, Machine specified) {
         Machine out = specified;
@@ -83,7 +80,6 @@ public final class Refinement {
         return withTagsOf(designPage, page).withReserved(designPage.reserved());
     }
 
-    /** Returns {@code page} with the tags and tag flags that the same page has in the design's state. */
     public static Page withTagsOf(Page designPage, Page page) {
         return designPage.tagged() ? page.withTags(designPage.tags()) : page.withoutTags(designPage.tagState());
     }

@@ -12,9 +12,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Lists the extra outcomes of a step that are allowed when a store races with the unfolding of a contpte block. The
- * checker compares them with the outcome of a <em>design</em>, which is a user's own code for contpte. A block is
- * <em>folded</em> while its PTEs have {@code PTE_CONT}, and one dirty bit then stands for the whole block. The race is:
+ * Lists the extra outcomes of a step that are allowed when a store races with the unfolding of a contpte block. While a
+ * block is folded, one dirty bit stands for all its PTEs. The race is:
  *
  * <ol>
  *   <li>A step begins to unfold the block, and clears {@code PTE_CONT} in one PTE.
@@ -51,7 +50,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         // Case 2: the step came first, and then the store. The bit may not spread to a page that the step has cleaned.
         Outcome stepOutcome = step.apply(before);
         Machine afterStep = stepOutcome.machine();
-        if (store.isPtePresent(afterStep)) { // the store's PTE is still present
+        if (store.isPtePresent(afterStep)) {
             Predicate<Pfn> wasCleaned = page -> isDirtyIn(before, page) && !isDirtyIn(afterStep, page);
             Machine afterBoth = store.afterAccess(afterStep, /* contiguous= */ false);
             Machine afterSpread = spread(afterBoth, page -> isDirtyInDesign(page) && !wasCleaned.test(page));
@@ -60,7 +59,6 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         return outcomes;
     }
 
-    /** Dirties each PTE of the block whose page is in the same folio as the store's, and passes {@code isChosen}. */
     private Machine spread(Machine m, Predicate<Pfn> isChosen) {
         Pfn folio = m.head(m.mm(store.mm()).presentAt(store.va()).page());
         Machine out = m;
@@ -77,7 +75,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         return isDirtyIn(design, page);
     }
 
-    /** Whether a dirty PTE maps the page. The search is by page, since the step may have moved the PTE. */
+    /** The search is by page, since the step may have moved the PTE. */
     private boolean isDirtyIn(Machine m, Pfn page) {
         return hasPte(m, pte -> pte.page().equals(page) && pte.dirty());
     }
@@ -86,7 +84,6 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         return hasPte(m, pte -> pte.page().equals(page));
     }
 
-    /** Whether the process that stores has a present PTE that meets the condition. */
     private boolean hasPte(Machine m, Predicate<Pte.Present> condition) {
         return m.alive(store.mm())
                 && m.mm(store.mm()).ptes().any(pte -> pte instanceof Pte.Present present && condition.test(present));

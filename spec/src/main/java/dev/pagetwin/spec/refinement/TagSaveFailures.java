@@ -12,9 +12,8 @@ import dev.pagetwin.spec.op.shmem.Pageout;
 import dev.pagetwin.spec.op.swap.Reclaim;
 
 /**
- * Decides when a <em>design</em>, a user's own mechanism for saving tags at swap-out, may fail or succeed where the
- * specification does not. The specification describes arm64's mechanism. A design may allocate less often, or have a
- * store of saved tags that can be full.
+ * Decides when a design may fail or succeed in saving tags where the specification does not. The specification
+ * describes arm64's mechanism. A design may allocate less often, or have a store of saved tags that can be full.
  */
 public final class TagSaveFailures {
     private static final Result NO_MEMORY = new Result.Failed(Errno.ENOMEM);
@@ -35,9 +34,8 @@ public final class TagSaveFailures {
         return isAllowed ? withAllocationLike(op, designResult).step(before) : specified;
     }
 
-    /** Whether an allocation failure was injected, or another CPU holds the design's lock, or its store may be full. */
     private static boolean hasReasonToFail(Op op, Machine before) {
-        Op withoutRace = Raced.withoutRace(op); // a Raced wraps a step together with a concurrent event
+        Op withoutRace = Raced.withoutRace(op);
         if (withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op))) {
             return true;
         }

@@ -16,8 +16,8 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Decides which of the specification's checks a <em>design</em> may fail. A design is a user's own mechanism for memory
- * tags. Some checks describe how arm64 does it, and a design may be correct without doing the same.
+ * Decides which of the specification's checks a design may fail. Some checks describe how arm64 does it, and a design
+ * may be correct without doing the same.
  */
 public final class ToleratedViolations {
     private ToleratedViolations() {}
@@ -26,9 +26,6 @@ public final class ToleratedViolations {
      * Whether a design is allowed to violate a property, because the violation only shows that it works unlike arm64.
      *
      * @param property the name of the violated invariant, or of the violated rule about the order of hardware events
-     * @param after the design's state after the step
-     * @param counters the design's counters after the step
-     * @param events the step's hardware events
      */
     public static boolean permits(String property, Machine after, Accounting counters, List<HardwareEvent> events) {
         return switch (property) {
@@ -55,7 +52,6 @@ public final class ToleratedViolations {
         return false;
     }
 
-    /** Whether the invariant of this name holds in the state. */
     private static boolean holds(String name, Machine m, Accounting counters) {
         Checks checks = new Checks();
         Invariants.ALL.stream()
@@ -72,7 +68,7 @@ public final class ToleratedViolations {
     private static Machine withoutPagesInTransit(Machine m) {
         Machine out = m;
         for (MmId mm : m.mms().keys()) {
-            if (m.mm(mm).call() instanceof Call.Installing) { // a swap fault that is about to map its page
+            if (m.mm(mm).call() instanceof Call.Installing) {
                 out = out.withCall(mm, null);
             }
             for (Va va : m.mm(mm).ptes().keys()) {
@@ -91,7 +87,6 @@ public final class ToleratedViolations {
         return out;
     }
 
-    /** Whether the slot's page is in the swap cache, or a swap-in that bypasses the cache is reading it. */
     private static boolean inTransit(Machine m, SlotId slot) {
         boolean isInSwapCache = m.cachedAt(slot) != null;
         return isInSwapCache || m.claimed(slot);

@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A system call or page fault that takes several steps of the model, and is suspended between two of them. Each record
  * holds what the next step needs. The model allows an address space at most one call. So two processes can race, but
- * two faults of one process cannot. {@link Va} is a virtual page.
+ * two faults of one process cannot.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Call

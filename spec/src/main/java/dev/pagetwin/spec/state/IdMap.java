@@ -98,7 +98,6 @@ public final class IdMap<K extends Id, V> {
         return values[id.index()] == null ? this : replaced(id.index(), null);
     }
 
-    /** A copy with another value at the index. A null value removes the key. */
     private IdMap<K, V> replaced(int index, @Nullable V value) {
         // This avoids clone(), which is a slow call into the JVM until the optimising compiler has run.
         @Nullable V[] copy = array(values.length);

@@ -139,7 +139,6 @@ public record Mm(
     public int mappings(Pfn page, int order) {
         int count = 0;
         for (Object pte : ptes.byIndex()) {
-            // Two frames are in the same group if their numbers differ only in the low bits.
             if (pte instanceof Pte.Present entry && (entry.page().index() >> order) == (page.index() >> order)) {
                 count++;
             }

@@ -3,10 +3,7 @@ package dev.pagetwin.spec.state;
 import dev.pagetwin.spec.id.Prot;
 import org.apiguardian.api.API;
 
-/**
- * A page table entry that is not empty. An empty entry ({@code pte_none}) has no object. An anonymous page is called
- * <em>exclusive</em> if it has {@code PageAnonExclusive}.
- */
+/** A page table entry that is not empty. An empty entry ({@code pte_none}) has no object. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Pte
         // The clause fixes the order in which reflection lists these types. Otherwise javac would choose it.

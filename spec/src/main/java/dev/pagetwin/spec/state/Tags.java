@@ -15,10 +15,8 @@ public final class Tags {
 
     private static final String DIGITS = "0123456789abcdef";
 
-    /** A cache for {@link #zero}, indexed by the number of granules. */
     private static final @Nullable Tags[] ZEROS = new Tags[MAX_GRANULES + 1];
 
-    /** The tag of each granule. */
     private final byte[] granules;
 
     private Tags(byte[] granules) {

@@ -11,12 +11,9 @@ import java.util.stream.Collectors;
  * Works out which blocks of tag storage a range of data pages needs, and which pages of the range use each block. These
  * are the blocks that {@code reserve_tag_storage} must reserve for the range. The range need not be aligned.
  *
- * <p>Tag storage is the RAM that holds the tags of the data pages. It is reserved in blocks of one or more pages. A
- * data page <em>uses</em> the block that holds its tags. All pages are given by frame number, and a block by its first
- * page.
+ * <p>All pages are given by frame number, and a block by its first page.
  */
 public final class Blocks {
-    /** The first data page of the range. */
     private final int firstDataPage;
 
     /** For each block, the data pages that use it. Bit {@code i} stands for page {@code firstDataPage + i}. */
@@ -46,12 +43,10 @@ public final class Blocks {
         return blocks;
     }
 
-    /** The first page of each block, in order. */
     public Set<Integer> starts() {
         return Collections.unmodifiableSet(users.keySet());
     }
 
-    /** The data pages of the range that use the block. */
     public Set<Integer> users(int blockStart) {
         BitSet blockUsers = users.get(blockStart);
         if (blockUsers == null) {
@@ -60,13 +55,11 @@ public final class Blocks {
         return blockUsers.stream().mapToObj(i -> firstDataPage + i).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** How many data pages of the range use the block. */
     public int userCount(int blockStart) {
         BitSet blockUsers = users.get(blockStart);
         return blockUsers == null ? 0 : blockUsers.cardinality();
     }
 
-    /** The number of blocks. */
     public int count() {
         return users.size();
     }

@@ -26,7 +26,6 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      *     storage is too small, is not whole blocks or overlaps the data
      */
     public Region {
-        // The message of InvalidRegion(found, expected) reads "region: <found>, expected <expected>".
         if (memStart < 0 || tagStart < 0) {
             throw new InvalidRegion("starts at pages " + memStart + " and " + tagStart, "none below 0");
         }
@@ -85,7 +84,6 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         return rangesOverlap(region.memStart, region.memPages, other.memStart, other.memPages);
     }
 
-    /** Whether the tag pages of {@code other} overlap the data pages or the tag pages of {@code region}. */
     private static boolean tagPagesIntrudeOn(Region region, Region other) {
         return rangesOverlap(other.tagStart, other.tagPages, region.memStart, region.memPages)
                 || rangesOverlap(other.tagStart, other.tagPages, region.tagStart, region.tagPages);

@@ -18,13 +18,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The steps that set and clear the access flag of PTEs. A PTE is <em>young</em> while the flag is set, and <em>old</em>
- * while it is clear.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
- */
+/** The steps that set and clear the access flag of PTEs. */
 public final class Age {
     private Age() {}
 

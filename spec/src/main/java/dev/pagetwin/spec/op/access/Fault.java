@@ -29,7 +29,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "do_anonymous_page", text = "{mm} faults in {page} at {va}")
 public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implements Op {
-    /** Returns null if the fault can happen in state {@code m}, and otherwise the reason why it cannot. */
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
@@ -54,20 +53,17 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
         return Outcome.ok(mapZeroed(m, mm, va, page, write));
     }
 
-    /** Returns the state in which the page is allocated, zeroed and mapped at {@code va}. */
     public static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn page, boolean write) {
         Vma vma = m.mm(mm).vmas().at(va);
         Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte());
         Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), /* dirty= */ write);
-        // The kernel may be using the RAM for this page's tags (its tag storage) for other data. In that case,
-        // withStorageCheck makes a tagged PTE PROT_NONE, so that the next access faults and reserves that RAM.
+        // If the page's tag storage is lent to other data, withStorageCheck makes a tagged PTE PROT_NONE, so that the
+        // next access faults and reserves it.
         return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.withStorageCheck(out, entry));
     }
 
     /**
      * Returns the state in which the new page is zeroed and exclusive. Its tags are zeroed only if it has tag storage.
-     *
-     * @param mte whether the page's VMA has memory tags
      */
     public static Machine zeroed(Machine m, Pfn page, boolean mte) {
         // scrub is an option of the modelled kernel: as on SPARC, even a page of an untagged VMA gets zero tags.

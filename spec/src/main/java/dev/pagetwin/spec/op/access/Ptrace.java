@@ -23,10 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps by which ptrace reads and writes the memory tags of another process ({@code access_remote_tags}). A read
  * ignores the PTE's permissions, so it works even through {@code PROT_NONE}. The page must be mapped already, since
- * faulting it in is a separate step. A <em>granule</em> is the part of a page that has one tag.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
+ * faulting it in is a separate step.
  */
 public final class Ptrace {
     private Ptrace() {}
@@ -49,7 +46,7 @@ public final class Ptrace {
                 return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va); // null for the zero page
-            // A page needs tag storage: RAM that is reserved for its tags. The zero page needs none.
+            // The zero page needs no tag storage.
             return entry == null || m.hasStorage(entry.page()) ? null : NO_STORAGE;
         }
 
@@ -84,8 +81,7 @@ public final class Ptrace {
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
             Page content = m.page(page);
-            // Write the tag to the page, and to the ghost: the model's record of what the process must read from now
-            // on. Poking records that the call is still in progress, until Finish.
+            // Poking records that the call is still in progress, until Finish.
             return Outcome.ok(m.withPage(page, content.withTags(content.tags().with(granule, tag)))
                     .withGhost(mm, va, ghost -> ghost.withTags(ghost.tags().with(granule, tag)))
                     .withCall(mm, new Poking(page)));
@@ -119,7 +115,6 @@ public final class Ptrace {
         }
     }
 
-    /** Requires that no other call is in progress, and that the address maps a page or the zero page. */
     private static @Nullable Rejection canReachPage(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {

@@ -14,9 +14,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Lists the values that an argument of an operation can take, so that a search can try them all. An operation is a
- * record, and an argument is one of its components. The values follow from the component's type, or from its name if it
- * is an {@code int}. {@link Bounds} gives the size of the model: its numbers of processes, pages and so on.
+ * Lists the values that an argument of an operation can take, so that a search can try them all. The values follow from
+ * the argument's type, or from its name if it is an {@code int}.
  */
 final class ArgValues {
     private ArgValues() {}
@@ -42,7 +41,6 @@ final class ArgValues {
         }
         return switch (name) {
             case "len", "size" -> IntStream.rangeClosed(1, bounds.vas()).boxed().toList();
-            // The order of a large folio. bounds.order() is the largest order in the model.
             case "order" -> IntStream.rangeClosed(1, bounds.order()).boxed().toList();
             // The order after a split. Linux has no anonymous folios of order 1.
             case "into" ->
@@ -50,13 +48,11 @@ final class ArgValues {
                         .filter(order -> order != 1)
                         .boxed()
                         .toList();
-            // A granule is the part of a page that has one tag.
             case "granule" -> IntStream.range(0, bounds.granules()).boxed().toList();
             // The number of heap objects in a page. Each has at least one granule.
             case "objects" ->
                 IntStream.rangeClosed(1, bounds.granules()).boxed().toList();
             case "tag" -> IntStream.range(0, bounds.tags()).boxed().toList();
-            // The model reduces the data of a whole page to one small number.
             case "data" -> IntStream.range(0, bounds.data()).boxed().toList();
             default -> throw new IllegalStateException("no domain for " + name);
         };

@@ -27,9 +27,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Defines the <em>finishing steps</em>: those by which the kernel completes work that has been started. The check for
- * deadlocks and endless retries uses them. It requires that from every state, finishing steps alone can lead to an idle
- * state, in which no call, reclaim, migration or swapoff is in progress.
+ * The steps by which the kernel completes work that has been started. The check for deadlocks and endless retries
+ * requires that from every state, these steps alone can lead to an idle state, in which no call, reclaim, migration or
+ * swapoff is in progress.
  *
  * <p>New system calls, signals and injected failures are not finishing steps. They could break the kernel out of an
  * endless retry, and the check would then miss that bug. {@link #mayFinishIn} makes an exception for lack of memory.
@@ -40,8 +40,8 @@ public final class Finishing {
             Set.of(Readahead.class, Unuse.class, Shmem.Unuse.class);
 
     /**
-     * Steps that complete nothing themselves, but that a <em>reservation of tag storage</em> needs. That is a fault
-     * which wants a block of RAM for a page's tags, and must first migrate other data out of that block.
+     * Steps that complete nothing themselves, but that a reservation of tag storage needs, to migrate data out of the
+     * block.
      */
     private static final Set<Class<? extends Op>> NEEDED_BY_RESERVATION =
             Set.of(Migrate.Isolate.class, Migrate.Unmap.class, Migrate.Copy.class);
@@ -59,13 +59,11 @@ public final class Finishing {
         return steps;
     }
 
-    /** Whether the operation is one of the {@link #steps}. */
     public static boolean isStep(Op op) {
         OpKind kind = Ops.kindOf(op);
         return isFinishingKind(kind) && kind.args().stream().noneMatch(arg -> injectsFailure(arg.of(op)));
     }
 
-    /** Whether steps of this kind are the kernel's own, and help to complete work that has been started. */
     private static boolean isFinishingKind(OpKind kind) {
         if (kind.actor() != Actor.KERNEL) {
             return false;
@@ -82,7 +80,6 @@ public final class Finishing {
         return kind.rejections().contains(Rejection.NO_SUCH_CALL);
     }
 
-    /** Whether this argument of a step injects a failure: a failed allocation, or a signal. */
     private static boolean injectsFailure(@Nullable Object argument) {
         return (argument instanceof Op.Alloc alloc && alloc.injects())
                 || argument == Storage.Why.SIGNAL
@@ -105,7 +102,6 @@ public final class Finishing {
         };
     }
 
-    /** Whether a reservation is in progress, and the page lies in the block of tag storage that it needs next. */
     private static boolean isInBlockToReserve(Machine m, Pfn page) {
         Call.Reserving reservation = m.claim();
         return reservation != null && Objects.equals(reservation.next(), m.blockAround(page));
@@ -118,7 +114,6 @@ public final class Finishing {
                 || (step instanceof ForkCopy copy && copy.page() == null);
     }
 
-    /** Whether no frame is free that could hold a page with memory tags. */
     public static boolean isOutOfMemory(Machine m) {
         for (Pfn page : m.bounds().pfns()) {
             Rejection obstacle = Guards.canAllocate(m, page, /* tagged= */ true);

@@ -27,7 +27,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the arguments {@code page} and {@code slot}.
  */
 public final class OpKind {
-    /** The place between a lower-case and an upper-case letter. */
     private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z])(?=[A-Z])");
 
     private final Class<? extends Op> type;
@@ -48,7 +47,6 @@ public final class OpKind {
         this.args = Arrays.stream(type.getRecordComponents()).map(Arg::new).toList();
     }
 
-    /** Converts a Java name to kebab case. */
     public static String toKebabCase(String name) {
         return WORD_BOUNDARY.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
     }
@@ -90,17 +88,14 @@ public final class OpKind {
         return annotation().kernel();
     }
 
-    /** A short description for traces, with placeholders for arguments such as {@code {mm}}. */
     public String text() {
         return annotation().text();
     }
 
-    /** Who performs the operation, such as the program or the kernel. */
     public Actor actor() {
         return annotation().by();
     }
 
-    /** The activity that the operation may complete, such as a system call or the reclaim of a folio. */
     public Ends ends() {
         Ends cached = ends;
         if (cached == null) {
@@ -158,9 +153,7 @@ public final class OpKind {
                 .reduce(1, (a, b) -> Math.min(Integer.MAX_VALUE, a * b));
     }
 
-    /** Every operation of this kind within the bounds whose arguments all match the predicate. */
     public List<Op> all(Bounds bounds, BiPredicate<Arg, @Nullable Object> test) {
-        // Builds the Cartesian product of the arguments' values, one argument at a time.
         List<List<@Nullable Object>> combinations = List.of(List.of());
         for (Arg arg : args) {
             List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
@@ -183,7 +176,6 @@ public final class OpKind {
         return name;
     }
 
-    /** One argument of an operation. */
     public static final class Arg {
         private final RecordComponent component;
         private @Nullable Boolean nullable;
@@ -211,14 +203,11 @@ public final class OpKind {
         }
 
         /**
-         * The argument's value in an operation.
-         *
          * @throws IllegalArgumentException if the operation is of another kind
          * @throws IllegalStateException if the record is not public
          */
         public @Nullable Object of(Op op) {
             try {
-                // A Raced wraps an operation together with a concurrent action of another CPU. Unwrap it first.
                 return component.getAccessor().invoke(Raced.withoutRace(op));
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(name(), e);

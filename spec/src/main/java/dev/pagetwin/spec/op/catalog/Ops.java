@@ -12,10 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The registry of the model's operation types. An operation ({@link Op}) is one atomic step of the kernel or of a
- * program, with its arguments. An {@link OpKind} describes one type of operation.
- */
+/** The registry of the model's operation types. */
 public final class Ops {
     /**
      * The packages of the operations, in reading order. Each package depends only on the packages before it, and on the
@@ -26,8 +23,7 @@ public final class Ops {
 
     /**
      * The ordinary operation types, in the order of the {@code permits} clause of {@link Op}. Searches try them in this
-     * order. Two types are left out: {@link Bulk}, and {@link Raced}, which only wraps another operation to add a
-     * concurrent action of another CPU.
+     * order. {@link Bulk} and {@link Raced} are left out.
      */
     public static final List<OpKind> KINDS = Arrays.stream(Op.class.getPermittedSubclasses())
             .filter(type -> type != Raced.class && type != Bulk.class)
@@ -49,16 +45,12 @@ public final class Ops {
 
     private Ops() {}
 
-    /** The kind of an operation. For a {@link Raced}, this is the kind of the operation that it wraps. */
+    /** For a {@link Raced}, the kind of the operation that it wraps. */
     public static OpKind kindOf(Op op) {
         return kindOf(Raced.withoutRace(op).getClass());
     }
 
-    /**
-     * The kind whose operations are of this class.
-     *
-     * @throws IllegalArgumentException if the class is not that of one of the {@link #KINDS} or {@link #BULK_KINDS}
-     */
+    /** @throws IllegalArgumentException if the class is not that of one of the {@link #KINDS} or {@link #BULK_KINDS} */
     public static OpKind kindOf(Class<? extends Op> type) {
         OpKind kind = BY_TYPE.get(type);
         if (kind == null) {
@@ -67,7 +59,6 @@ public final class Ops {
         return kind;
     }
 
-    /** The kind with this name, or null. */
     public static @Nullable OpKind named(String name) {
         return BY_NAME.get(name);
     }
@@ -76,7 +67,7 @@ public final class Ops {
     public static List<Op> enabled(Machine m) {
         return KINDS.stream()
                 .flatMap(kind -> kind.all(m.bounds()).stream())
-                .filter(op -> op.guard(m) == null) // null means that no precondition has failed
+                .filter(op -> op.guard(m) == null)
                 .toList();
     }
 }

@@ -32,7 +32,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Teardown {
     private Teardown() {}
 
-    /** Whether the operation is of a kind that teardown uses. */
     public static boolean uses(Op op) {
         return op instanceof Unpin
                 || op instanceof Exit
@@ -45,7 +44,6 @@ public final class Teardown {
     /** The next step for an idle machine, or null if no step is left. */
     public static @Nullable Op next(Machine m) {
         MmId id = m.mms().keys().get(0);
-        // first() returns the first key of a map whose value passes the test, or null.
         Va pinned = m.mm(id).pins().first(_ -> true);
         if (pinned != null) {
             return new Unpin(id, pinned);

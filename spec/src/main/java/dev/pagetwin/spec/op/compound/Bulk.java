@@ -24,10 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Unless a record says otherwise, the sequence ends at the first operation that fails or is rejected, and has that
  * operation's result. The earlier operations keep their effect.
  *
- * <p>{@code guard} returns null if the step is allowed in the state {@code m}. Here it checks at most that the range
- * and its frames exist. {@code step} runs the sequence, by {@link BulkSteps} or {@link BulkSwap}. A range is
- * {@code len} pages from the address {@code va} on. In {@code @Operation}, {@code kernel} names the Linux function that
- * is modelled, and {@code text} is what a trace prints.
+ * <p>The guard checks at most that the range and its frames exist.
  */
 public sealed interface Bulk extends Op {
     @Override
@@ -35,7 +32,6 @@ public sealed interface Bulk extends Op {
         return null;
     }
 
-    /** Begins a fork, and then copies each PTE. */
     @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child} in one call")
     record Fork(MmId mm, MmId child) implements Bulk {
         @Override
@@ -44,7 +40,6 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Begins an exit, and then clears each PTE. */
     @Operation(kernel = "exit_mmap", by = PROGRAM, text = "{mm} exits in one call")
     record Exit(MmId mm) implements Bulk {
         @Override
@@ -53,7 +48,6 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Begins a munmap, and then clears each PTE of the range. */
     @Operation(kernel = "do_vmi_munmap", by = PROGRAM, text = "{mm} unmaps {va} in one call")
     record Munmap(MmId mm, Va va, int len) implements Bulk {
         @Override
@@ -62,7 +56,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Begins an mprotect, and then changes each PTE of the range. {@code mte} stands for {@code PROT_MTE}. */
+    /** {@code mte} stands for {@code PROT_MTE}. */
     @Operation(kernel = "do_mprotect_pkey", by = PROGRAM, text = "{mm}: mprotect on {va} in one call")
     record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Bulk {
         @Override
@@ -72,8 +66,6 @@ public sealed interface Bulk extends Op {
     }
 
     /**
-     * Begins an mremap, and runs it to its end.
-     *
      * @param size the new length in pages
      * @param to the new address, or null to resize in place
      */
@@ -102,7 +94,7 @@ public sealed interface Bulk extends Op {
     }
 
     /**
-     * Stores a memory tag in each granule (the bytes that share one tag) of each page. The tags imitate a heap.
+     * Stores a tag in each granule of each page. The tags imitate a heap.
      *
      * @param objects the number of heap objects in each page. All granules of an object get the same tag
      * @param tag the highest tag to use
@@ -120,8 +112,8 @@ public sealed interface Bulk extends Op {
         }
 
         /**
-         * Returns the tags, one for each granule, that this step writes to one page. All pages start from the same
-         * pattern. The page's position is added to each tag, modulo {@code tag + 1}, so that neighbouring pages differ.
+         * All pages start from the same pattern of tags. The page's position is added to each tag, modulo {@code tag +
+         * 1}, so that neighbouring pages differ.
          *
          * @param page the page's position in the range, from 0
          */

@@ -20,11 +20,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
-/**
- * Runs a {@link Bulk} call, such as a whole fork or munmap, as a sequence of the model's ordinary operations, most of
- * which handle one page. An instance serves one call, and holds the state reached so far. The calls that swap are in
- * the subclass {@link BulkSwap}.
- */
+/** Runs one {@link Bulk} call as a sequence of ordinary operations. */
 class BulkSteps {
     private Outcome last;
 
@@ -36,12 +32,10 @@ class BulkSteps {
         return last.machine();
     }
 
-    /** The result of the last operation, and the state after it. */
     final Outcome outcome() {
         return last;
     }
 
-    /** Applies the operation to the current state, and returns whether it has succeeded. */
     final boolean tryStep(Op op) {
         last = op.apply(machine());
         return last.result().equals(Result.OK);
@@ -67,17 +61,14 @@ class BulkSteps {
         return runToEnd(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
     }
 
-    /** Applies the operation that begins a system call, and continues the call until it ends or an operation fails. */
     private Outcome runToEnd(MmId mm, Op first) {
         Op op = first;
-        // call() is the system call that the process has in progress, or null.
         while (tryStep(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
             op = nextStep(mm);
         }
         return last;
     }
 
-    /** The operation that continues the system call in progress. {@code Alloc.OK} lets its allocations succeed. */
     private Op nextStep(MmId mm) {
         Call call = machine().mm(mm).call();
         return switch (call) {
@@ -106,9 +97,9 @@ class BulkSteps {
     }
 
     /**
-     * Sets all memory tags of each page in the range. Storing them one by one would copy the state up to 4,096 times
-     * for each page. So only one tag store instruction ({@code Stg}) runs for a page: it checks the permissions and
-     * dirties the PTE. After that no further store to the page could fail, so the tags are written directly.
+     * Storing a page's tags one by one would copy the state up to 4,096 times. So only one tag store instruction
+     * ({@code Stg}) runs for a page: it checks the permissions and dirties the PTE. After that no further store to the
+     * page could fail, so the tags are written directly.
      */
     Outcome setTags(Bulk.SetTags call) {
         MmId mm = call.mm();
@@ -121,7 +112,6 @@ class BulkSteps {
             Pfn page = m.mm(mm).presentAt(va).page();
             Tags tags = Tags.of(call.tagsOf(i, m.bounds().granules()));
             Machine tagged = m.withPage(page, m.page(page).withTags(tags));
-            // Also update the model's record of what the process must read at this address, called the ghost.
             last = Outcome.ok(tagged.withGhost(mm, va, expected -> expected.withTags(tags)));
         }
         return last;

@@ -23,18 +23,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a swap-out or swap-in of a range, or a whole swapoff (the {@link Bulk} calls that swap), as a sequence of the
- * model's ordinary operations. The inherited {@code tryStep(op)} applies one operation, and returns whether it has
- * succeeded. A rejected operation changes nothing. {@code machine()} is the state reached so far, and {@code outcome()}
- * adds the last operation's result. {@code Alloc.OK} lets an operation's allocations succeed.
+ * Runs the {@link Bulk} calls that swap.
  *
  * <p>Each call names a first slot or frame. From there, free slots or frames are taken in ascending order. The search
  * never goes back, so a lower slot or frame that is freed meanwhile is not used again.
  */
 final class BulkSwap extends BulkSteps {
-    /** The index at which the search for a free slot goes on. */
     private int slotCursor;
-    /** The index at which the search for a free frame goes on. */
     private int frameCursor;
 
     BulkSwap(Machine start) {
@@ -53,7 +48,6 @@ final class BulkSwap extends BulkSteps {
         return Outcome.ok(machine());
     }
 
-    /** Isolates the page from the LRU. Frees it if it can be unmapped and written, and otherwise puts it back. */
     private void swapOutPage(MmId mm, Va va, Pfn page) {
         boolean inSwapCache = machine().folio(page).cached();
         // AddToSwap gives the page a slot, and isolates it too.
@@ -105,7 +99,6 @@ final class BulkSwap extends BulkSteps {
         return Outcome.ok(machine());
     }
 
-    /** A swap fault looks the slot up, reads the page unless it is cached, and maps it. Returns true on success. */
     private boolean faultIn(MmId mm, Va va, SlotId slot) {
         boolean inSwapCache = machine().cachedAt(slot) != null;
         if (!tryStep(new SwapIn.Lookup(mm, va))) {
@@ -129,7 +122,6 @@ final class BulkSwap extends BulkSteps {
         return outcome();
     }
 
-    /** Swaps in each private page that is on the device, in all processes. */
     private void unusePrivatePages(SwapDeviceId device) {
         Bounds bounds = machine().bounds();
         for (MmId mm : machine().mms().keys()) {
@@ -144,7 +136,6 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
-    /** Swaps in each page of the model's one shmem file that is on the device. */
     private void unuseShmemPages(SwapDeviceId device) {
         Bounds bounds = machine().bounds();
         for (Offset offset : bounds.offsetIds()) {
@@ -156,7 +147,6 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
-    /** Reads the slot's page into the swap cache, unless it is there already or no frame is free. */
     private void readIntoSwapCache(SlotId slot) {
         Pfn frame = machine().cachedAt(slot) == null ? nextFreeFrame() : null;
         if (frame != null) {
@@ -164,7 +154,6 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
-    /** Frees the slot if it has a page in the swap cache, but no swap entry refers to it any more. */
     private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
         if (cached != null && machine().users(slot) == 0) {
@@ -176,7 +165,6 @@ final class BulkSwap extends BulkSteps {
         return machine().alive(mm) ? machine().mm(mm).ptes().get(va) : null;
     }
 
-    /** Returns null if no free frame is left. */
     private @Nullable Pfn nextFreeFrame() {
         List<Pfn> frames = machine().bounds().pfns();
         while (frameCursor < frames.size() && !machine().free(frames.get(frameCursor))) {
@@ -185,7 +173,6 @@ final class BulkSwap extends BulkSteps {
         return frameCursor < frames.size() ? frames.get(frameCursor) : null;
     }
 
-    /** Returns null if no free slot is left. */
     private @Nullable SlotId nextFreeSlot() {
         List<SlotId> slots = machine().bounds().slotIds();
         while (slotCursor < slots.size()

@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param number the read or write before which the race happens, counted from 1
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
-    /** Whether the access can happen in this state. PMD mappings have no races in the model. */
+    /** PMD mappings have no races in the model. */
     @Override
     public boolean isPossible(Machine m) {
         return isProcessRunning(m) && !m.mm(mm).pmdMapped(va) && !m.pteLocked(mm, va) && canRaceOnCpu(m);
@@ -60,7 +60,6 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         return access == RacingAccess.GUP || m.bounds().profile().cpu().managesDirty();
     }
 
-    /** The same access at another moment. */
     public PteRace atMoment(boolean countsWrites, int accessNumber) {
         return new PteRace(access, mm, va, countsWrites, accessNumber);
     }
@@ -86,7 +85,6 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
      * had come wholly before it or wholly after it. Each of these two orders counts only if the PTE is present at the
      * time of the access. If neither counts, the only outcome is that of the step alone.
      *
-     * @param before the state before the step
      * @param contiguous whether the PTE had {@code PTE_CONT} when hardware updated it
      * @param step takes the step without the race, and returns its outcome
      */
@@ -104,7 +102,6 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         return outcomes.isEmpty() ? List.of(stepAlone) : outcomes;
     }
 
-    /** Whether the PTE of the access is present. */
     public boolean isPtePresent(Machine m) {
         return m.alive(mm) && m.mm(mm).present(va) != null;
     }

@@ -32,17 +32,14 @@ public record Raced(Op alone, Race race) implements Op {
     /** The name of the argument in files. */
     public static final String ARGUMENT = "race";
 
-    /** Returns the access of another CPU that races with the operation, or null if there is none. */
     public static @Nullable PteRace accessDuring(Op op) {
         return op instanceof Raced raced && raced.race instanceof PteRace access ? access : null;
     }
 
-    /** Whether another CPU holds a lock of the design during the operation. */
     public static boolean hasLockRace(Op op) {
         return op instanceof Raced raced && raced.race instanceof LockRace;
     }
 
-    /** Returns the operation without its race; one that has no race is returned as it is. */
     public static Op withoutRace(Op op) {
         return op instanceof Raced raced ? raced.alone : op;
     }

@@ -27,16 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of a write fault on a read-only PTE of a writable VMA ({@code do_wp_page}). The fault either reuses the
- * page ({@link Reuse}), or copies it ({@link Copy}) and then maps the copy ({@link Map}, in traces {@code cow.map}).
- * Between those two steps, the process has a {@code Copying} as its call in progress. That record holds the old page
- * {@code from} and the copy {@code to}.
+ * page ({@link Reuse}), or copies it ({@link Copy}) and then maps the copy ({@link Map}).
  *
- * <p>{@code guard} and the helpers that return a {@code Rejection} check preconditions in the state {@code m}. They
- * return null if the step can be taken. {@code step} returns the result and the next state.
- *
- * <p>A page is <em>exclusive</em> if it has {@code PageAnonExclusive}, and a folio is {@code cached} if it is in the
- * swap cache. {@code Map} and the helpers also serve <em>unshare</em> faults, which want an exclusive page but do not
- * write.
+ * <p>{@code Map} and the helpers also serve unshare faults, which want an exclusive page but do not write.
  */
 public final class Cow {
     private Cow() {}
@@ -111,11 +104,10 @@ public final class Cow {
         @Override
         public Outcome step(Machine m) {
             Copying call = m.call(mm, Copying.class);
-            Machine out = m.withCall(mm, null); // the fault ends here
+            Machine out = m.withCall(mm, null);
             Pte.Present entry = m.mm(mm).present(call.va());
             boolean pteHasChanged = entry == null || !entry.page().equals(call.from()) || entry.prot() != Prot.RO;
             if (pteHasChanged) {
-                // Drop the references on the copy and on the original.
                 Machine copyFreed = Release.put(out, call.to());
                 return Outcome.failed(Errno.EAGAIN, Release.put(copyFreed, call.from()));
             }
@@ -128,7 +120,6 @@ public final class Cow {
         }
     }
 
-    /** Preconditions of a write fault on a present PTE. */
     public static @Nullable Rejection canBeginWriteFault(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {
@@ -159,23 +150,16 @@ public final class Cow {
         return isOnlyMapping && (cacheReferences == 0 || Release.canFreeSwap(m, page));
     }
 
-    /** Takes a page with a single owner out of the swap cache, and marks it exclusive. */
     static Machine makeExclusive(Machine m, Pfn page) {
         return Release.deleteFromSwapCache(m, page).withExclusive(page, true);
     }
 
-    /**
-     * Preconditions of a copy: the page is shared or has a transient reference, and the frame {@code to} is available.
-     */
     static @Nullable Rejection canCopy(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
         // With a single owner and no transient reference (busy), Linux would reuse the page instead.
         return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
     }
 
-    /**
-     * Allocates the page {@code to}, and copies the old page's data to it, and its tags if it has any. A null
-     * {@code to} stands for a failed allocation.
-     */
+    /** A null {@code to} stands for a failed allocation. */
     static Outcome copyPage(Machine m, MmId mm, Va va, @Nullable Pfn to, boolean unshare) {
         if (to == null) {
             return Outcome.failed(Errno.ENOMEM, m);

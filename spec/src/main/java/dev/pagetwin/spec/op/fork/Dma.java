@@ -27,7 +27,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = HARDWARE, by = PROGRAM, text = "the device stores to the page pinned at {va} of {mm}")
 public record Dma(MmId mm, Va va, int data) implements Op {
-    // guard returns null if the write can happen in state m, or else the reason why not. step returns the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -45,7 +44,6 @@ public record Dma(MmId mm, Va va, int data) implements Op {
         Pfn page = m.mm(mm).pins().at(va).page();
         Machine out = m.withPage(page, m.page(page).withData(data))
                 .withFolio(page, m.folio(page).withDirty(true));
-        // The model also records what processes must read, in a copy of the content called the ghost. Update that too.
         Offset offset = m.file().offsetOf(page);
         if (offset != null) {
             // The page belongs to the model's shmem file, which has one ghost for each offset.

@@ -39,9 +39,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child}")
 public record Fork(MmId mm, MmId child) implements Op {
-    // This record is the step that begins a fork. The nested record CopyPte (fork.copy-pte) is the step that copies one
-    // PTE. Between the steps, the parent has a Forking as its call in progress, which names the next PTE to copy.
-    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginCall(m, mm);
@@ -56,8 +53,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         Mm parent = m.mm(mm);
         List<Va> vas = m.bounds().vaIds();
         Mm childMm = Mm.empty(vas).withVmas(IdMap.of(vas, va -> inheritedVma(parent, va)));
-        // The ghost is the model's record of the content that a process must read at each private address. The child
-        // expects zeroes at first. CopyPte copies the parent's ghost together with each PTE.
+        // The child expects zeroes at first. CopyPte copies the parent's ghost together with each PTE.
         for (Va va : parent.ghost().keys()) {
             if (childMm.vmas().has(va)) {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
@@ -66,7 +62,6 @@ public record Fork(MmId mm, MmId child) implements Op {
         return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, /* from= */ 0));
     }
 
-    /** The child's VMA at the address. Null if the parent has none, or one with {@code MADV_DONTFORK}. */
     private static @Nullable Vma inheritedVma(Mm parent, Va va) {
         Vma vma = parent.vmas().get(va);
         return vma == null ? null : vma.inChild();
@@ -113,8 +108,8 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
             if (pte instanceof Pte.Present p && Mapping.isExclusiveAndPinned(m, p.page())) {
-                // The page is pinned. It must be PMD-mapped, or the guard would have rejected the step. Only split the
-                // PMD here. Later ForkCopy steps then copy its pages.
+                // The page is pinned, and PMD-mapped, or the guard would have rejected the step. Only split the PMD
+                // here: later ForkCopy steps copy its pages.
                 return Outcome.ok(PmdMappings.split(m, mm, va));
             }
             return Outcome.ok(copyPteOrPmd(m, call.child(), va));
@@ -123,7 +118,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         /** The model stores a PMD mapping as one PTE for each page, plus a {@link Leaf} that marks them as one PMD. */
         private Machine copyPteOrPmd(Machine m, MmId child, Va va) {
             Machine out = m;
-            List<Va> addresses = m.mm(mm).pagesAt(va); // just va, unless it is PMD-mapped
+            List<Va> addresses = m.mm(mm).pagesAt(va);
             for (Va address : addresses) {
                 out = shareWithChild(out, child, address);
                 out = copyExpectedContent(out, mm, child, address);
@@ -135,7 +130,6 @@ public record Fork(MmId mm, MmId child) implements Op {
             return proceed(out, mm, child, va.index() + addresses.size());
         }
 
-        /** Gives parent and child the same shared PTE. */
         private Machine shareWithChild(Machine m, MmId child, Va va) {
             Pte pte = m.mm(mm).ptes().at(va);
             Pte copy = sharedAfterFork(pte);
@@ -158,18 +152,15 @@ public record Fork(MmId mm, MmId child) implements Op {
         return pte instanceof Pte.Swap s ? s.shared() : pte;
     }
 
-    /** Copies the parent's expected content (its ghost: what it must read at the address) to the child. */
     static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
         Content stored = m.mm(mm).ghost().at(va);
         return m.withGhost(child, va, _ -> stored);
     }
 
-    /** Advances the call past the PTE that it has just handled. */
     static Machine proceedPastPte(Machine m, MmId mm, Forking call) {
         return proceed(m, mm, call.child(), call.next().index() + 1);
     }
 
-    /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
     private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
             if (va.index() >= from && m.mm(mm).vmas().at(va).copied()) {
@@ -179,7 +170,6 @@ public record Fork(MmId mm, MmId child) implements Op {
         return m.withCall(mm, null);
     }
 
-    /** Fails with ENOMEM and tears down the child. */
     static Outcome abort(Machine m, MmId mm) {
         MmId child = m.call(mm, Forking.class).child();
         Machine ended = m.withCall(mm, null);

@@ -35,8 +35,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
         ends = WORK,
         text = "the pinned page of {mm} is copied to {page} for the child")
 public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
-    // This step continues a fork. The parent has a Forking as its call in progress, whose next() is the address to
-    // copy. guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -69,8 +67,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte()).withPage(page, copy);
         Pte.Present childPte = new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true);
         out = Mapping.mapNewPage(out, call.child(), va, childPte);
-        // Record that the child must read the same content at this address as the parent.
         out = Fork.copyExpectedContent(out, mm, call.child(), va);
-        return Outcome.ok(Fork.proceedPastPte(out, mm, call)); // advances the fork to its next PTE
+        return Outcome.ok(Fork.proceedPastPte(out, mm, call));
     }
 }

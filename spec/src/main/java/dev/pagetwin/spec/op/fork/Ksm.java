@@ -26,9 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * merge them. KSM may do so in every private VMA, as with {@code PR_SET_MEMORY_MERGE}. A page with memory tags is never
  * merged, because {@code memcmp_pages} reports it as different from any other page. KSM's search for equal pages is not
  * modelled: the pages are arguments of the step. A later write to a merged page is an ordinary copy-on-write fault.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
  */
 public final class Ksm {
     private Ksm() {}
@@ -92,7 +89,6 @@ public final class Ksm {
             if (m.mappings(page) == 0) {
                 return NOT_MAPPED;
             }
-            // The page belongs to the shmem file.
             if (m.file().holds(page)) {
                 return FILE_BACKED;
             }

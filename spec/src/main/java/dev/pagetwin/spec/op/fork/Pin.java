@@ -28,22 +28,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "pin_user_pages_fast", by = PROGRAM, text = "{mm} pins its page at {va}")
 public record Pin(MmId mm, Va va, boolean write) implements Op {
-    // guard and canPin return null if the page can be pinned in state m, or else the reason why not. A step that would
-    // have to wait, or to fault first, is rejected too. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = canPin(m, mm, va, write);
         if (rejection != null) {
             return rejection;
         }
-        // RAM that is meant for memory tags (tag storage) may be lent out for data. To hold tags again, it needs the
-        // data to be migrated away. A long-term pin would prevent that.
+        // A long-term pin would keep the page from migrating out of lent tag storage.
         Pfn page = m.mm(mm).presentAt(va).page();
         boolean isInTagStorage = m.blockAround(page) != null;
         return isInTagStorage ? TAG_STORAGE : null;
     }
 
-    /** Preconditions of both short-term and long-term pins. */
     public static @Nullable Rejection canPin(Machine m, MmId mm, Va va, boolean write) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;

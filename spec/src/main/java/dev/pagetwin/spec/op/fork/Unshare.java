@@ -20,9 +20,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * ({@code PageAnonExclusive}) before a read-only pin. Like a write fault, it either reuses the page or copies it. But
  * it also works in a read-only VMA, and leaves the PTE read-only. Both faults map a copy by the same step,
  * {@link Cow.Map} ({@code cow.map} in traces).
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
  */
 public final class Unshare {
     private Unshare() {}
@@ -73,7 +70,6 @@ public final class Unshare {
         }
     }
 
-    /** Requires a read-only PTE of a private page that is not exclusive. */
     private static @Nullable Rejection canUnshare(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
         if (rejection != null) {

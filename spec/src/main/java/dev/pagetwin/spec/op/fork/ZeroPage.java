@@ -24,9 +24,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps for the shared zero page, which a read fault may map. The zero page's data and tags are always zero. So the
  * model has no frame for it, only a special kind of PTE ({@code Pte.Zero}), and never clears, saves or copies its tags.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
  */
 public final class ZeroPage {
     private ZeroPage() {}
@@ -112,7 +109,7 @@ public final class ZeroPage {
             if (folio.moved()) { // a migration has replaced the folio with its copy
                 return MOVED;
             }
-            if (m.file().holds(entry.page())) { // a shmem page
+            if (m.file().holds(entry.page())) {
                 return FILE_BACKED;
             }
             rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
@@ -145,7 +142,6 @@ public final class ZeroPage {
             if (!(m.mm(mm).call() instanceof Forking call)) {
                 return NO_SUCH_CALL;
             }
-            // The fork in progress is about to copy the PTE at call.next().
             return m.mm(mm).ptes().get(call.next()) instanceof Pte.Zero ? null : NOT_ZERO_PAGE;
         }
 

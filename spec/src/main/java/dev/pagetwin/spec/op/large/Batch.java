@@ -32,13 +32,12 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that handle a <em>batch</em>: consecutive PTEs that map consecutive pages of one large folio with the same
- * attributes ({@code folio_pte_batch}). The first four continue the system call in progress, {@code m.call(...)}, by
- * repeating its single-PTE step. The last two apply {@code MADV_FREE} to a whole folio, and discard such a folio.
+ * Steps that handle a batch: consecutive PTEs that map consecutive pages of one large folio with the same attributes
+ * ({@code folio_pte_batch}). The first four continue the call in progress, by repeating its single-PTE step. The last
+ * two apply {@code MADV_FREE} to a whole folio, and discard such a folio.
  *
- * <p>{@code guard} returns null if a step is allowed in the state {@code m}, and {@code NOT_LARGE} if the batch has
- * fewer than two PTEs or, in the last two steps, is not a whole folio. {@code PteBatch} finds the batch. If its
- * argument {@code write} is true, the PTEs must also agree in their write bit.
+ * <p>A step is rejected with {@code NOT_LARGE} if the batch has fewer than two PTEs or, in the last two steps, is not a
+ * whole folio.
  */
 public final class Batch {
     private static final Predicate<Pfn> ANY_PAGE = _ -> true;
@@ -138,7 +137,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            Pte.Present newPte = Mprotect.newPte(m, mm, call.next()); // null if the PTE maps no page
+            Pte.Present newPte = Mprotect.newPte(m, mm, call.next());
             Predicate<Pfn> needsNoTagInit =
                     page -> newPte == null || !TagStorageUse.needsTagInit(m, newPte.withPage(page));
             return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, needsNoTagInit);

@@ -37,9 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "collapse_huge_page", text = "khugepaged collapses {va} of {mm} into {page}")
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
-    // This record is the step that begins the collapse. From then on, the process has a Collapsing as its call in
-    // progress. The nested steps Copy and Install complete the collapse, and Abort can end it at any point.
-    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
+    // This step begins the collapse. Copy and Install complete it, and Abort can end it at any point.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Large.alignedPrivateRange(m, mm, va, order);
@@ -64,7 +62,6 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             return NOT_TAGGABLE;
         }
         List<Pfn> sources = sources(m, mm, va, order);
-        // At least one page of the range must be present.
         if (sources.isEmpty()) {
             return NOT_PRESENT;
         }
@@ -83,13 +80,12 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (busy || sources.stream().anyMatch(source -> hasExtraReference(m, source))) {
             return Outcome.failed(Errno.EBUSY, m);
         }
-        // Allocate the new folio, lock the sources, and record the collapse for the later steps.
         Machine out = m.withFolio(page, Folio.of(order));
         return Outcome.ok(setLocks(out, sources, FolioLock.COLLAPSE)
                 .withCall(mm, new Collapsing(va, order, page, /* copied= */ false)));
     }
 
-    /** The <em>sources</em>: the pages that the present PTEs of the range map, and that are to be copied. */
+    /** The pages that the present PTEs of the range map. */
     private static List<Pfn> sources(Machine m, MmId mm, Va va, int order) {
         List<Pfn> sources = new ArrayList<>();
         for (int i = 0; i < 1 << order; i++) {
@@ -115,7 +111,6 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         return out;
     }
 
-    /** Requires a collapse in progress in the address space. */
     private static @Nullable Rejection requireCollapse(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
@@ -149,7 +144,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             for (int i = 0; i < 1 << call.order(); i++) {
                 Pte.Present entry = m.mm(mm).present(call.va().plus(i));
                 Page copy = entry == null ? zeroed : Folios.copy(m.page(entry.page()));
-                out = out.withPage(call.to().plus(i), copy); // call.to() is the new folio's first page
+                out = out.withPage(call.to().plus(i), copy);
             }
             return Outcome.ok(out);
         }
@@ -181,7 +176,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             for (Pfn source : sources) {
                 // Several source pages may belong to one folio, which an earlier iteration may have freed.
                 if (!out.free(source)) {
-                    out = Release.putAfterUnmap(out, source); // frees the folio if nothing else needs it
+                    out = Release.putAfterUnmap(out, source);
                 }
             }
             return Outcome.ok(out);
@@ -201,7 +196,6 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             Collapsing call = m.call(mm, Collapsing.class);
             List<Pfn> sources = sources(m, mm, call.va(), call.order());
             Machine out = setLocks(m.withCall(mm, null), sources, FolioLock.NONE);
-            // Drop the only reference on the new folio, which frees it.
             return Outcome.ok(Release.put(out, call.to()));
         }
     }

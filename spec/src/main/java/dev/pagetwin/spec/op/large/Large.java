@@ -26,9 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The fault that allocates a large folio, and helpers that other operations on large folios share. The model's ordinary
  * operations, such as reclaim and migration, accept large folios too. A folio is freed as a whole when its last
  * reference is dropped.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
  */
 public final class Large {
     private Large() {}
@@ -76,8 +73,6 @@ public final class Large {
         Machine out = m;
         for (int i = 0; i < m.folio(head).pages(); i++) {
             Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, /* dirty= */ true);
-            // If memory for tags is reserved on demand, the page may have none yet. A tagged PTE is then made
-            // PROT_NONE, so that the first access faults and reserves that memory.
             Pte.Present installed = TagStorageUse.withStorageCheck(out, entry);
             out = dev.pagetwin.spec.op.access.Fault.zeroed(out, head.plus(i), mte);
             out = out.withPte(mm, va.plus(i), installed);
@@ -85,7 +80,6 @@ public final class Large {
         return out;
     }
 
-    /** Requires a naturally aligned range within one private VMA. */
     static @Nullable Rejection alignedPrivateRange(Machine m, MmId mm, Va va, int order) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, 1 << order);
         if (rejection != null) {

@@ -19,11 +19,8 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * The effects of {@link Batch.Free} and {@link Batch.Discard}. {@code MADV_FREE} makes a large folio <em>lazyfree</em>:
- * reclaim may then discard it instead of swapping it out, unless the process has written to it again.
- *
- * <p>Each method returns the state that follows the state {@code m}. {@code batch} has the addresses at which process
- * {@code mm} maps the whole folio, and {@code page} is the page at the first of them.
+ * The effects of {@link Batch.Free} and {@link Batch.Discard}. {@code MADV_FREE} makes a large folio lazyfree: reclaim
+ * may then discard it instead of swapping it out, unless the process has written to it again.
  */
 final class LargeLazyFree {
     private LargeLazyFree() {}
@@ -32,7 +29,7 @@ final class LargeLazyFree {
     static Machine advise(Machine m, MmId mm, List<Va> batch, Pfn page) {
         Machine out = canBecomeLazyFree(m, mm, page) ? markLazyFree(m, mm, batch, page) : m;
         for (Va address : batch) {
-            // The ghost is the content that the process must read. From now on, it may also read zeroes.
+            // From now on, the process may also read zeroes.
             out = out.withGhost(mm, address, Content::lazilyFreed);
         }
         return out;
@@ -71,7 +68,7 @@ final class LargeLazyFree {
 
     /** Clears the PTEs, so that the data is lost, and frees the folio if nothing else refers to it. */
     static Machine discard(Machine m, MmId mm, List<Va> batch, Pfn page) {
-        Machine out = PmdMappings.split(m, mm, batch.get(0)); // does nothing unless the folio is PMD-mapped
+        Machine out = PmdMappings.split(m, mm, batch.get(0));
         for (Va address : batch) {
             Pfn unmapped = m.mm(mm).presentAt(address).page();
             // The discard acts like MADV_DONTNEED, unless a munmap or exit in progress has already removed the VMA.

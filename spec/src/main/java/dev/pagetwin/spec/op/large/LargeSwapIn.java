@@ -28,18 +28,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps that swap in a large folio ({@code do_swap_page}): {@link Read} and then {@link Map}. An earlier step has
- * begun the fault, and has given the process a {@code SwappingIn} as its call in progress. That record, named
- * {@code call} below, has the faulting address and slot. After the read it also has the faulting page,
- * {@code call.held()}, on which the fault holds a reference.
+ * begun the fault.
  *
  * <p>The faulting page may be anywhere in the folio. Frames, slots and addresses are all consecutive: if the fault at
  * address 6 has slot 10 and frame 2, then address 7 has slot 11 and frame 3.
  *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
- *
- * <p>A read may <em>bypass</em> the swap cache. No other task can then read or free the slots until the fault ends, by
- * {@code m.withCall(mm, null)}.
+ * <p>A read may bypass the swap cache. No other task can then read or free the slots until the fault ends.
  */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
@@ -76,7 +70,6 @@ public final class LargeSwapIn {
             return Folios.canAllocate(m, page, order, tagged);
         }
 
-        /** Requires that each slot of the folio is in use, is not in the swap cache, and is not being read. */
         private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
             SlotId first = firstSlot(call);
             for (int i = 0; i < 1 << order; i++) {
@@ -103,13 +96,12 @@ public final class LargeSwapIn {
             return call.slot().index() % (1 << order);
         }
 
-        /** Requires that the addresses for the folio's pages form an aligned range within one private VMA. */
         private @Nullable Rejection requireAlignedPrivateRange(Machine m, SwappingIn call) {
             Vma vma = m.mm(mm).vmas().at(call.va());
             if (vma.shared()) {
                 return FILE_BACKED;
             }
-            int first = call.va().index() - indexInFolio(call); // the address for the folio's first page
+            int first = call.va().index() - indexInFolio(call);
             if (first < 0 || !Bounds.aligned(first, order, m.bounds().vas())) {
                 return NOT_ALIGNED;
             }
@@ -206,7 +198,6 @@ public final class LargeSwapIn {
                     && Objects.equals(vma, m.mm(mm).vmas().get(Va.of(address)));
         }
 
-        /** Whether the faulting page is still in the swap cache, at the slot of the fault. */
         private static boolean pageStillHasSlot(Machine m, SwappingIn call) {
             return Objects.equals(call.slot(), m.slotOf(call.held()));
         }

@@ -33,9 +33,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Unmapping, fork, mprotect and mremap handle the whole mapping in one step. To unmap or remap a single page, the
  * kernel must split the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
  * {@code PageAnonExclusive} only in the head page.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
  */
 public final class Pmd {
     private Pmd() {}
@@ -61,9 +58,8 @@ public final class Pmd {
             int order = m.bounds().order();
             Outcome mappedByPtes = new Large.Fault(mm, va, order, page).step(m);
             if (page == null) {
-                return mappedByPtes; // the allocation has failed with ENOMEM, so nothing is mapped
+                return mappedByPtes;
             }
-            // Mark the new PTEs as one PMD mapping.
             return Outcome.ok(withPmdMapping(mappedByPtes.machine(), new Leaf(order)));
         }
 
@@ -112,7 +108,6 @@ public final class Pmd {
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            // The preconditions are those of a split into migration entries.
             return new Split(mm, va, /* freeze= */ true).guard(m);
         }
 

@@ -32,9 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(kernel = "__split_huge_page", text = "the folio of {page} is split")
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
     // Migration's steps isolate and unmap the folio beforehand. Afterwards they remap and unlock it, even if the split
-    // has failed. guard returns null if the split can be tried in state m. step returns the result and the next state.
+    // has failed.
 
-    /** A split into single pages. */
     public Split(Pfn page, boolean busy) {
         this(page, busy, /* into= */ 0, /* uneven= */ false);
     }

@@ -28,10 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move, remap, finish. As in Linux
  * 6.12, the copy comes before the move, in which the destination takes the source's place. Until the move, the
- * destination is <em>pending</em>. A failed move is retried with the same destination, or undone.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, or else the
- * reason to reject it. {@code step} returns the result and the next state. {@code m.file()} is the model's shmem file.
+ * destination is pending. A failed move is retried with the same destination, or undone.
  */
 public final class Migrate {
     private Migrate() {}
@@ -145,7 +142,7 @@ public final class Migrate {
             if (rejection != null) {
                 return rejection;
             }
-            return m.folio(page).awaitsCopy() ? NOT_COPIED : null; // the destination is allocated, but still empty
+            return m.folio(page).awaitsCopy() ? NOT_COPIED : null;
         }
 
         @Override
@@ -219,7 +216,7 @@ public final class Migrate {
 
         @Override
         public Outcome step(Machine m) {
-            Pfn target = m.migrationTarget(page); // the destination after a move, otherwise the page itself
+            Pfn target = m.migrationTarget(page);
             Machine out = unlockAndPut(m, page);
             return Outcome.ok(target.equals(page) ? out : unlockAndPut(out, target));
         }
@@ -229,7 +226,6 @@ public final class Migrate {
         return Guards.requireIsolatedBy(m, page, FolioLock.MIGRATION);
     }
 
-    /** Requires that the page is isolated, and has a destination that has not replaced it yet. */
     private static @Nullable Rejection requirePendingDestination(Machine m, Pfn page) {
         Rejection rejection = requireIsolated(m, page);
         if (rejection != null) {
@@ -241,7 +237,6 @@ public final class Migrate {
         return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 
-    /** Unlocks the folio, forgets its destination, and frees it if it has no references. */
     private static Machine unlockAndPut(Machine m, Pfn page) {
         Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withTo(null);
         return Release.put(m.withFolio(page, unlocked), page);

@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * Sets and clears the access flag of PTEs. A PTE's age is {@code YOUNG} if the flag is set, {@code OLD} if it is clear,
- * and {@code UNKNOWN} if the model allows either. States are immutable, so each change returns the next state.
+ * and {@code UNKNOWN} if the model allows either.
  *
  * <p>Hardware may set the flag in any PTE of a contpte block, whichever page was accessed. So once one PTE of a folio
  * is young, the folio's old PTEs become {@code UNKNOWN}. As a result, in one address space either all PTEs of a folio
@@ -23,7 +23,6 @@ import java.util.List;
 public final class AccessFlags {
     private AccessFlags() {}
 
-    /** The addresses at which the process maps any page of this page's folio, in ascending order. */
     public static List<Va> ptesOfFolio(Machine m, MmId mm, Pfn page) {
         Mm space = m.mm(mm);
         Pfn head = m.head(page);
@@ -33,7 +32,6 @@ public final class AccessFlags {
                 .toList();
     }
 
-    /** If the PTE at {@code va} is young or unknown, changes the old PTEs of the same folio to unknown. */
     public static Machine makeOldPtesUnknown(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
         if (entry.age() == OLD) {
@@ -66,12 +64,10 @@ public final class AccessFlags {
         return makeOldPtesUnknown(out, mm, va);
     }
 
-    /** Marks the PTE or PMD mapping young and dirty. */
     public static Machine markYoungAndDirty(Machine m, MmId mm, Va va) {
         return markYoung(PteBatch.withDirty(m, mm, m.mm(mm).pagesAt(va), /* dirty= */ true), mm, va);
     }
 
-    /** Marks all of the folio's PTEs in the address space old. */
     public static Machine markFolioOld(Machine m, MmId mm, Pfn page) {
         Machine out = m;
         for (Va va : ptesOfFolio(m, mm, page)) {

@@ -18,8 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Helpers of the operations that act on a whole folio, given any of its pages: counting, allocating, copying, and
- * leaving the swap cache. The state {@code m} is immutable, so a method with an effect returns the next state. A method
- * that returns a {@link Rejection} is a precondition, and returns null if it holds.
+ * leaving the swap cache.
  *
  * <p>The state stores no reference counts, but computes them from its PTEs, caches, pins, locks and calls.
  */
@@ -33,12 +32,10 @@ public final class Folios {
         return countingEachPage - tailPagesOfPmdMappings;
     }
 
-    /** How many pins the folio's pages have. */
     public static int pins(Machine m, Pfn page) {
         return m.pinsOfFolio(page);
     }
 
-    /** How many migration entries refer to a page of the folio. */
     public static int migrationEntries(Machine m, Pfn page) {
         return sum(m, page, m::migrations);
     }
@@ -48,7 +45,6 @@ public final class Folios {
         return sum(m, page, subpage -> m.users(slot(m, subpage)));
     }
 
-    /** Adds up a number over all pages of the folio. */
     private static int sum(Machine m, Pfn page, ToIntFunction<Pfn> number) {
         int sum = 0;
         for (Pfn subpage : m.pagesOf(page)) {
@@ -57,11 +53,7 @@ public final class Folios {
         return sum;
     }
 
-    /**
-     * The slot of a page that is known to be in the swap cache.
-     *
-     * @throws IllegalStateException if the page has none
-     */
+    /** @throws IllegalStateException if the page has none */
     public static SlotId slot(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
         if (slot == null) {
@@ -144,7 +136,6 @@ public final class Folios {
         return false;
     }
 
-    /** Allocates the folio's slots and adds it to the swap cache. */
     public static Machine addToSwapCache(Machine m, Pfn page, SlotId first) {
         Machine out = m.withFolio(page, m.folio(page).withSlot(first));
         for (int i = 0; i < m.folio(page).pages(); i++) {
@@ -164,7 +155,6 @@ public final class Folios {
         return copy.withExclusive(false);
     }
 
-    /** Copies each page of a folio to another folio of the same size. */
     public static Machine copyPages(Machine m, Pfn from, Pfn to) {
         Machine out = m;
         int indexInFolio = 0;
@@ -204,6 +194,6 @@ public final class Folios {
             out = out.withSlot(
                     slot, before.slot(slot).withData(before.page(subpage).data()));
         }
-        return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size()); // frees the unused slots
+        return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size());
     }
 }

@@ -15,9 +15,8 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Preconditions that several operations of the model share. Each method's comment says what must be true in the state
- * {@code m}. The method returns null if it is true, and otherwise the reason for rejecting the operation. Only the last
- * three methods are not preconditions.
+ * Preconditions that several operations of the model share. A method's comment says what must be true. The method
+ * returns null if it is, and otherwise the reason to reject the operation.
  *
  * <p>An operation that allocates a frame or a swap slot gets it as an argument, so the preconditions check that the
  * kernel could have chosen it. Addresses and lengths are in pages.
@@ -68,7 +67,6 @@ public final class Guards {
         return null;
     }
 
-    /** A fault begins on a page that has a VMA. */
     public static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
         return canBeginRangeCall(m, mm, va, /* len= */ 1);
     }
@@ -91,7 +89,6 @@ public final class Guards {
         return Folios.canAllocate(m, page, /* order= */ 0, tagged);
     }
 
-    /** Like {@link #canAllocSlots}, for one slot. */
     public static @Nullable Rejection canAllocSlot(Machine m, @Nullable SlotId slot) {
         return canAllocSlots(m, slot, /* order= */ 0);
     }
@@ -114,7 +111,6 @@ public final class Guards {
         return Folios.higherPriorityHasRoom(m, slot, order) ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM : null;
     }
 
-    /** The page is in the swap cache, unlocked and not under writeback. */
     public static @Nullable Rejection requireCachedAndIdle(Machine m, Pfn page) {
         if (m.free(page)) {
             return Rejection.PAGE_FREE;
@@ -146,16 +142,15 @@ public final class Guards {
         return Folios.mappingReferences(m, page) > 0 ? Rejection.STILL_MAPPED : null;
     }
 
-    /** The PTE permits the access. */
     public static @Nullable Rejection canAccess(Machine m, MmId mm, Va va, boolean write) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        var entry = m.mm(mm).mapped(va); // a PTE for an ordinary page or for the zero page
+        var entry = m.mm(mm).mapped(va);
         if (entry == null) {
             return Rejection.NOT_PRESENT;
         }
-        if (m.pteLocked(mm, va)) { // a call in progress holds the PTE's page table lock
+        if (m.pteLocked(mm, va)) {
             return Rejection.PTE_LOCKED;
         }
         boolean isPermitted = write ? entry.prot().writable() : entry.prot().readable();
@@ -168,7 +163,6 @@ public final class Guards {
         return rejection == null && m.mm(mm).pmdMapped(va) ? Rejection.PMD_MAPPED : rejection;
     }
 
-    /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
     public static @Nullable Rejection canUnmapPteOrPmd(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -190,7 +184,6 @@ public final class Guards {
         return m.folio(page).writeback() ? Rejection.UNDER_WRITEBACK : null;
     }
 
-    /** No page of the range is in a {@code VM_LOCKED} VMA. */
     public static @Nullable Rejection requireNoMlock(Machine m, MmId mm, Va va, int len) {
         for (int i = 0; i < len; i++) {
             Vma vma = m.mm(mm).vmas().get(va.plus(i));
@@ -201,12 +194,10 @@ public final class Guards {
         return null;
     }
 
-    /** The last page of a range. */
     public static Va last(Va va, int len) {
         return Va.of(va.index() + len - 1);
     }
 
-    /** The last page of an address space. */
     public static Va last(Bounds b) {
         return Va.of(b.vas() - 1);
     }

@@ -15,13 +15,11 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Installs and removes present PTEs, with the effects on tags and on {@code PageAnonExclusive}. Each method with an
- * effect returns the next state. A method that returns a {@code Rejection} checks preconditions, and returns null if
- * they hold.
+ * Installs and removes present PTEs, with the effects on tags and on {@code PageAnonExclusive}.
  *
- * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible. The page must first have valid tags, and
- * <em>tag storage</em>: the RAM that holds the tags, which some kernels reserve only on demand. If the page has no tag
- * storage yet, the PTE is installed as {@code PROT_NONE}, so that the next access faults and reserves the storage.
+ * <p>A PTE exposes its page's tags if it is tagged and accessible. The page must first have valid tags, and tag
+ * storage. If the page has no tag storage yet, the PTE is installed as {@code PROT_NONE}, so that the next access
+ * faults and reserves the storage.
  */
 public final class Mapping {
     private Mapping() {}

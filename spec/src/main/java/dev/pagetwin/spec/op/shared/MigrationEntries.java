@@ -10,14 +10,10 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The end of a migration, when each migration entry becomes a present PTE again ({@code remove_migration_pte}). A
- * method that returns a {@code Rejection} checks preconditions in the state {@code m}, and returns null if they hold.
- */
+/** The end of a migration, when each migration entry becomes a present PTE again ({@code remove_migration_pte}). */
 public final class MigrationEntries {
     private MigrationEntries() {}
 
-    /** Preconditions for removing a migration entry that is not part of a PMD mapping. */
     public static @Nullable Rejection canRemapPte(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -26,7 +22,6 @@ public final class MigrationEntries {
         return isPmdMigrationEntry ? Rejection.PMD_MAPPED : canRemapPteOrPmd(m, mm, va);
     }
 
-    /** Preconditions for removing a migration entry, at PTE or PMD level. */
     public static @Nullable Rejection canRemapPteOrPmd(Machine m, MmId mm, Va va) {
         Pte.Migration entry = m.mm(mm).migration(va);
         if (entry == null) {

@@ -12,16 +12,13 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds, splits and replaces PMD mappings. The model stores a PMD mapping as one PTE for each page, plus a marker at
- * the first address, called a <em>leaf</em>. So a split only has to remove the leaf. {@code pagesAt(va)} lists the
- * addresses of the PMD mapping that covers {@code va}, or just {@code va} if there is none. States are immutable, so
- * each change returns the next state.
+ * Finds, splits and replaces PMD mappings. The model stores a PMD mapping as one PTE for each page, plus a {@code Leaf}
+ * at the first address. So a split only has to remove the leaf.
  */
 public final class PmdMappings {
 
     private PmdMappings() {}
 
-    /** Requires that a PMD mapping begins at the address. Returns null if so, and otherwise the reason why not. */
     public static @Nullable Rejection startsAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
@@ -88,13 +85,11 @@ public final class PmdMappings {
         return out;
     }
 
-    /** Whether the folio has a PMD mapping or PMD migration entry. */
     public static boolean anyRefersTo(Machine m, Pfn page) {
         Pfn head = m.head(page);
         return m.mms().any(mm -> mm.leaves().keys().stream().anyMatch(va -> Objects.equals(head, mm.page(va))));
     }
 
-    /** Installs a migration entry for each page of a PMD mapping. */
     public static Machine toMigrationEntries(Machine m, MmId mm, Va va) {
         Machine out = m;
         for (Va address : m.mm(mm).pagesAt(va)) {

@@ -81,12 +81,10 @@ public final class PteBatch {
         return out;
     }
 
-    /** Whether a PTE of the batch is dirty. */
     public static boolean anyDirty(Machine m, MmId mm, List<Va> batch) {
         return batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).dirty());
     }
 
-    /** Sets or clears the dirty bit of all PTEs of the batch. */
     public static Machine withDirty(Machine m, MmId mm, List<Va> batch, boolean dirty) {
         Machine out = m;
         for (Va va : batch) {

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 /**
  * Frees pages and swap slots once their last user is gone. The model stores no counters: it computes reference counts
  * and swap counts from the rest of the state. So a caller first removes its PTE or reference, and then calls one of
- * these methods. The state {@code m} is immutable, and each change returns the next state.
+ * these methods.
  */
 public final class Release {
     private Release() {}

@@ -6,26 +6,18 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
 
-/**
- * Saves the tags of a page that is swapped out. They go to the <em>tag store</em>, which holds the saved tags of each
- * swap slot. The <em>profile</em>, that is, the kernel's configuration, says when: at unmap or at writeback.
- *
- * <p>The state {@code m} is immutable, so a method with an effect returns the next state.
- */
+/** Saves the tags of a page that is swapped out. The profile says when: at unmap or at writeback. */
 public final class TagSaving {
     private TagSaving() {}
 
-    /** Whether the page has tags, and the profile saves tags at {@code site}, which is either unmap or writeback. */
     public static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
         return m.bounds().profile().save() == site && m.page(page).tagged();
     }
 
-    /** Saves the page's tags for the slot, if the profile saves at this site. */
     public static Machine saveTags(Machine m, SaveAt site, Pfn page, SlotId slot) {
         return savesTagsAt(m, site, page) ? m.withTagStore(m.tagStore().save(slot, m.page(page))) : m;
     }
 
-    /** The pages of a folio that have tags. */
     public static List<Pfn> taggedPages(Machine m, Pfn page) {
         return m.pagesOf(page).stream()
                 .filter(subpage -> m.page(subpage).tagged())

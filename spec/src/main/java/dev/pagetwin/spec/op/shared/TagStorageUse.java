@@ -7,14 +7,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.Objects;
 
-/**
- * Helpers for page allocation and PTE installation under dynamic tag storage. <em>Tag storage</em> is the RAM that
- * holds memory tags. Each page's tags have a fixed place in it, in one <em>block</em>. With dynamic tag storage
- * ({@code m.managed()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every
- * page always has its tag storage.
- *
- * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible.
- */
+/** Helpers for page allocation and PTE installation under dynamic tag storage. */
 public final class TagStorageUse {
     private TagStorageUse() {}
 
@@ -27,7 +20,6 @@ public final class TagStorageUse {
         return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
-    /** Whether the folio's blocks can be reserved without waiting. */
     private static boolean canReserveNow(Machine m, Pfn page) {
         // If all tag storage is set aside at boot, there is nothing to reserve.
         boolean isSetAsideAtBoot = m.bounds().profile().claim() == Claim.ALWAYS;
@@ -41,15 +33,13 @@ public final class TagStorageUse {
     }
 
     /**
-     * The PTE to install in place of {@code entry}. If {@code entry} would expose the tags of a page without tag
-     * storage, the result is {@code PROT_NONE}, so that the next access faults and reserves the storage. Otherwise it
-     * is {@code entry} itself.
+     * Makes a PTE that would expose the tags of a page without tag storage {@code PROT_NONE}, so that the next access
+     * faults and reserves the storage.
      */
     public static Pte.Present withStorageCheck(Machine m, Pte.Present entry) {
         return entry.exposesTags() && !m.hasStorage(entry.page()) ? entry.waiting() : entry;
     }
 
-    /** Whether installing the PTE requires initialising the page's tags. */
     public static boolean needsTagInit(Machine m, Pte.Present entry) {
         return entry.exposesTags()
                 && m.hasStorage(entry.page())

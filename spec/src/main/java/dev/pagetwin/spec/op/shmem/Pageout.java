@@ -34,10 +34,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps by which reclaim evicts a shmem page ({@code shrink_folio_list}): isolate it, unmap it, and move it from
  * the page cache to the swap cache. From there on, the steps of {@link Reclaim} apply. A page that was never modified
  * may be dropped instead.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state. States are immutable, and {@code m.file()} is the
- * model's one shmem file. {@code ends = WORK} marks a step that may complete the reclaim of the page.
  */
 public final class Pageout {
     private Pageout() {}

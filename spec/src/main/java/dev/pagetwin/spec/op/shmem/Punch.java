@@ -27,11 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "shmem_undo_range", by = PROGRAM, text = "{off} is punched")
 public record Punch(Offset off) implements Op {
-    // guard returns null if the step can be taken in the immutable state m, and otherwise the reason to reject it.
-    // step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Pfn page = m.file().resident(off); // the page in the page cache, or null
+        Pfn page = m.file().resident(off);
         if (page == null) {
             return null;
         }
@@ -50,7 +48,6 @@ public record Punch(Offset off) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        // Remove the file's entry. The "ghost" is the content that processes must read there, which is now zeroes.
         Machine out = m.withFile(m.file().without(off).withGhost(off, m.zeroContent()));
         Pfn page = m.file().resident(off);
         SlotId slot = m.file().swapped(off);
@@ -63,7 +60,7 @@ public record Punch(Offset off) implements Op {
                     }
                 }
             }
-            out = Release.put(out, page); // frees the page, unless something else still refers to it
+            out = Release.put(out, page);
         }
         return Outcome.ok(slot == null ? out : Zap.freeSwapAndCache(out, slot));
     }

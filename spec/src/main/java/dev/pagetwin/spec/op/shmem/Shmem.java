@@ -31,13 +31,8 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of shared memory ({@code mm/shmem.c}). The model has one file, {@code m.file()}, in which each offset is
- * <em>resident</em> (in the page cache), swapped out, or a hole. The file owns the content, so clearing a PTE loses
- * nothing. See {@link Pageout} for swap-out.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, and otherwise
- * the reason to reject it. {@code step} returns the result and the next state. {@code ShmemFaults.offset} is the file
- * offset that an address maps. {@code Guards.guaranteed} marks a value that the guard has shown to exist.
+ * The steps of shared memory ({@code mm/shmem.c}). The model has one file, in which each offset is resident (in the
+ * page cache), swapped out, or a hole. The file owns the content, so clearing a PTE loses nothing.
  */
 public final class Shmem {
     private Shmem() {}
@@ -121,7 +116,6 @@ public final class Shmem {
             if (page == null) {
                 return NOT_RESIDENT;
             }
-            // waitsForTags rejects the fault while another task is initialising the tags of the page.
             return m.folio(page).locked() ? FOLIO_LOCKED : Mapping.waitsForTags(m, newPte(m, page));
         }
 
@@ -157,7 +151,6 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             SlotId slot = Guards.guaranteed(m.file().swapped(ShmemFaults.offset(m, mm, va)));
-            // Record the fault in progress. Its page is null if the swap cache has none for the slot.
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
     }
@@ -184,7 +177,7 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Pfn page = call.held(); // the page that the fault has found or read
+            Pfn page = call.held();
             Offset off = ShmemFaults.offset(m, mm, call.va());
             boolean pageStillHasSlot = Objects.equals(call.slot(), m.folio(page).slot());
             // The fault ends either way. If the page or the file no longer has the slot, another task was faster.
@@ -204,7 +197,6 @@ public final class Shmem {
         @Override
         public @Nullable Rejection guard(Machine m) {
             SlotId slot = m.file().swapped(off);
-            // A swapoff must be running, on the device of the page's slot.
             if (!m.swapoffRunning() || (slot != null && m.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF)) {
                 return NO_SWAPOFF_RUNNING;
             }

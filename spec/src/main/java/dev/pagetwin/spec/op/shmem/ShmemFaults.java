@@ -21,7 +21,6 @@ final class ShmemFaults {
 
     private ShmemFaults() {}
 
-    /** Preconditions of a fault in a readable shmem VMA. */
     static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {
@@ -34,7 +33,6 @@ final class ShmemFaults {
         return vma.prot().readable() ? null : NOT_PERMITTED;
     }
 
-    /** The offset behind a page of a shared VMA. */
     static Offset offset(Machine m, MmId mm, Va va) {
         Offset offset = m.offset(mm, va);
         if (offset == null) {

@@ -26,12 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of {@code MADV_FREE}. After that advice, reclaim may discard a private page instead of swapping it out,
- * unless the program stores to it first. Such a folio is called <em>lazyfree</em>. A discarded page reads as zeroes, in
- * both data and tags. The model records the content that a process must read, as the page's {@code ghost}. After the
- * advice, the ghost allows either the old content or zeroes.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
- * reject it. {@code step} returns the result and the next state.
+ * unless the program stores to it first. A discarded page reads as zeroes, in both data and tags. After the advice, the
+ * page's ghost allows either the old content or zeroes.
  */
 public final class LazyFree {
     private LazyFree() {}
@@ -156,7 +152,6 @@ public final class LazyFree {
                 .noneMatch(other -> m.mm(other).ptes().any(isCleanPteOfFolio));
     }
 
-    /** Preconditions for discarding a PTE of a lazyfree folio. */
     public static @Nullable Rejection canDiscard(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canUnmapPteOrPmd(m, mm, va);
         if (rejection != null) {

@@ -28,12 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of swap-out ({@code shrink_folio_list}): add a folio to the swap cache, unmap it, write it back, free it.
- * {@code guard} returns null if a step can be taken in the immutable state {@code m}, or else the reason to reject it.
- * {@code step} returns the result and the next state.
  *
- * <p>An {@code Alloc} argument injects failures: {@code injects()} is true if it asks for one. If the step would
- * save no tags, the guard rejects a failing {@code tagalloc} with {@code CANNOT_FAIL}. {@code ends = WORK} marks a
- * step that may complete the reclaim of the folio.
+ * <p>If a step would save no tags, its guard rejects a failing {@code tagalloc} with {@code CANNOT_FAIL}.
  */
 public final class Reclaim {
     private Reclaim() {}
@@ -55,7 +51,7 @@ public final class Reclaim {
             if (folio.locked()) {
                 return FOLIO_LOCKED;
             }
-            if (folio.cached()) { // in the swap cache already
+            if (folio.cached()) {
                 return CACHED;
             }
             if (folio.lazyFree()) { // after MADV_FREE a folio is discarded, not swapped out
@@ -85,7 +81,7 @@ public final class Reclaim {
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.requireCachedAndIdle(m, page); // in the swap cache, unlocked, and not under writeback
+            return Guards.requireCachedAndIdle(m, page);
         }
 
         @Override

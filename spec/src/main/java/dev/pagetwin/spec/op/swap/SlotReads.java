@@ -13,16 +13,14 @@ import dev.pagetwin.spec.state.SlotId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads swap slots into memory, for a fault or for readahead. States ({@code m}) are immutable, so a read returns the
- * next state.
+ * Reads swap slots into memory, for a fault or for readahead.
  *
- * <p>A fault's read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slot until the fault ends,
- * so that no other task reads or frees the slot.
+ * <p>A fault's read may bypass the swap cache. The fault then claims the slot until it ends, so that no other task
+ * reads or frees the slot.
  */
 public final class SlotReads {
     private SlotReads() {}
 
-    /** Returns null if the slot can be read, and otherwise the reason why not. */
     public static @Nullable Rejection canReadSlot(Machine m, SlotId slot) {
         int swapCount = m.users(slot);
         if (swapCount == 0) {
@@ -51,7 +49,7 @@ public final class SlotReads {
         Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
         for (int i = 0; i < folio.pages(); i++) {
             Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.data())); // blank: a newly allocated page
+            out = out.withPage(page.plus(i), m.blank().withData(slot.data()));
             if (!bypass) {
                 // While a slot has a swap cache page, the model keeps the data only in that page.
                 out = out.withSlot(first.plus(i), slot.withData(0));

@@ -24,15 +24,8 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of a fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, and map it.
- * Other tasks may run between these steps. Meanwhile a {@link SwappingIn} records the fault as the process's
- * {@code call}, and {@code m.withCall(mm, null)} ends it.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, or else the
- * reason to reject it. The helpers that return a {@code Rejection} do the same. {@code step} returns the result and the
- * next state.
- *
- * <p>{@code ends = CALL} and {@code ends = WORK} mark the steps that may end the fault.
+ * The steps of a fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, and map it. Other
+ * tasks may run between these steps.
  */
 public final class SwapIn {
     private SwapIn() {}
@@ -57,7 +50,7 @@ public final class SwapIn {
 
         @Override
         public Outcome step(Machine m) {
-            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va)); // not null, as the guard has checked
+            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
             SlotId slot = entry.slot();
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
@@ -118,13 +111,12 @@ public final class SwapIn {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Pfn page = call.held(); // the page that the fault has found or read
+            Pfn page = call.held();
             // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.Map.
             if (call.bypass() && m.folio(page).large()) {
                 return LARGE;
             }
             Pte.Present newPte = Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page);
-            // waitsForTags rejects the step while another task is initialising the page's tags.
             return Mapping.waitsForTags(m, newPte);
         }
 
@@ -143,7 +135,6 @@ public final class SwapIn {
             return Outcome.ok(Mapping.restoreAndMap(out, mm, call.va(), page, call.slot(), exclusive));
         }
 
-        /** Releases what a failed fault holds: its reference on the page and, after a bypass, the slot. */
         private static Machine backOut(Machine m, SwappingIn call) {
             Machine out = Release.put(m, call.held());
             return call.bypass() ? Release.swapFree(out, call.slot()) : out; // frees the slot only if it is unused
@@ -160,7 +151,6 @@ public final class SwapIn {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            // A retry is allowed only if the slot cannot be read.
             boolean isReadable = SlotReads.canReadSlot(m, call.slot()) == null;
             return isReadable ? SLOT_READABLE : null;
         }
@@ -178,7 +168,6 @@ public final class SwapIn {
         return m.mm(mm).call() instanceof SwappingIn ? null : NO_SUCH_CALL;
     }
 
-    /** Requires a swap fault in progress that has no page yet. */
     public static @Nullable Rejection requireFaultWithoutPage(Machine m, MmId mm) {
         Rejection rejection = requireSwapFault(m, mm);
         if (rejection != null) {
@@ -188,7 +177,6 @@ public final class SwapIn {
         return hasPage ? CACHED : null; // CACHED also stands for a page that bypassed the swap cache
     }
 
-    /** Preconditions for mapping the page that the fault holds. */
     public static @Nullable Rejection canMap(Machine m, MmId mm) {
         Rejection rejection = requireSwapFault(m, mm);
         if (rejection != null) {

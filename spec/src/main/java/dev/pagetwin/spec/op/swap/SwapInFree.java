@@ -25,10 +25,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * when swap is over half full, for mlocked memory, or for a write by the only user. {@link Slot} frees the slot, and
  * then {@link SetPte} maps the page. That is the order of 6.12; 7.3 maps first. Between the two, Linux still has the
  * old swap entry in the page table, but another task may already reuse its slot.
- *
- * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, and otherwise
- * the reason to reject it. {@code step} returns the result and the next state. A process's {@code call} is the fault in
- * progress: a {@link SwappingIn} before the first step, and an {@link Installing} between the two.
  */
 public final class SwapInFree {
     private SwapInFree() {}
@@ -47,8 +43,7 @@ public final class SwapInFree {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Pfn page = call.held(); // the page that the fault has found or read
-            // The page must be in the swap cache, at the slot on which the fault began.
+            Pfn page = call.held();
             if (!Objects.equals(call.slot(), m.slotOf(page))) {
                 return NOT_CACHED;
             }

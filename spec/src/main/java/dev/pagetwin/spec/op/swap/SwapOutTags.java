@@ -12,8 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Saves the memory tags of a folio that {@link Reclaim} swaps out. The kernel's configuration says when: arm64 saves
- * them at writeback, and SPARC when it unmaps a PTE. States are immutable, so a method with an effect returns the next
- * state.
+ * them at writeback, and SPARC when it unmaps a PTE.
  */
 final class SwapOutTags {
     private SwapOutTags() {}
@@ -40,6 +39,6 @@ final class SwapOutTags {
      */
     static @Nullable Pfn firstPageThatFails(Machine m, Pfn page, Op.Alloc tagalloc) {
         List<Pfn> tagged = TagSaving.taggedPages(m, page);
-        return tagalloc.failsAmong(tagged.size()) ? tagged.get(tagalloc.nth() - 1) : null; // nth() counts from 1
+        return tagalloc.failsAmong(tagged.size()) ? tagged.get(tagalloc.nth() - 1) : null;
     }
 }

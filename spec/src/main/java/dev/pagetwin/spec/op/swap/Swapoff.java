@@ -28,8 +28,6 @@ public record Swapoff(SwapDeviceId device) implements Op {
         this(SwapDeviceId.FIRST);
     }
 
-    // In each step of this file, guard returns null if the step can be taken in the immutable state m, and otherwise
-    // the reason to reject it. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (m.devices().at(device) != SwapDeviceState.ON) {

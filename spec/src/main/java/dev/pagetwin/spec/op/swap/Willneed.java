@@ -37,7 +37,6 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
         return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
-    /** The slot of the page at an address, private or shmem; null if it is not in swap. */
     public static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
         Offset offset = m.offset(mm, va);
         if (offset != null) {

@@ -25,10 +25,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of a fault under dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of RAM,
- * the page's tag storage. While no page needs a block, the kernel lends it to ordinary data. Before a page can have
- * tags, the kernel must <em>reserve</em> its block, which means taking it back. Until then a tagged PTE of the page is
- * <em>waiting</em>: it is {@code PROT_NONE}, so an access faults. The fault goes one of three ways:
+ * The steps of a fault under dynamic tag storage. Before a page can have tags, the kernel must reserve its block, which
+ * may be lent to ordinary data. Until then a tagged PTE of the page is waiting: it is {@code PROT_NONE}, so an access
+ * faults. The fault goes one of three ways:
  *
  * <ul>
  *   <li>Normally {@link Reserve} begins, and one {@link Claim} follows for each block of the folio, once the block's
@@ -36,10 +35,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>If a block's data cannot migrate, {@link Fail} isolates the faulting folio, to migrate that folio instead.
  *   <li>If the page's frame can never have tags, {@link Evacuate} isolates its folio for migration.
  * </ul>
- *
- * <p>A {@code guard} returns null if its step can be taken in the immutable state {@code m}, and otherwise the reason
- * to reject it. Between steps, the process's {@code call} is a {@code Reserving}: it holds the faulting page, the
- * {@code next} block to reserve, and how many {@code tries} have failed. A block is named by its first frame.
  */
 public final class Storage {
     /** How many times a fault tries to reserve a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
@@ -64,7 +59,6 @@ public final class Storage {
                 return rejection;
             }
             Pte.Present target = newPte(m);
-            // waitsForTags rejects the step while another task is initialising the page's tags.
             return m.hasStorage(target.page()) ? Mapping.waitsForTags(m, target) : NO_STORAGE;
         }
 
@@ -195,7 +189,7 @@ public final class Storage {
                 Reserving again = call.at(call.next(), call.tries() + 1);
                 return Outcome.failed(Errno.EAGAIN, m.withCall(mm, again));
             }
-            Machine out = Release.put(m.withCall(mm, null), call.page()); // give up: end the fault
+            Machine out = Release.put(m.withCall(mm, null), call.page());
             boolean folioIsNew = call.allocating();
             if (why != Why.BUSY || folioIsNew) {
                 return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);

@@ -21,7 +21,6 @@ final class StorageFaults {
 
     private StorageFaults() {}
 
-    /** Requires a fault on a fault-on-access PTE. */
     static @Nullable Rejection requireFaultOnWaitingPte(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {
@@ -46,12 +45,10 @@ final class StorageFaults {
         return m.pagesOf(page).stream().allMatch(m::taggable);
     }
 
-    /** Whether some fault is reserving tag storage, and so holds the mutex. */
     static boolean isMutexHeld(Machine m) {
         return m.claim() != null;
     }
 
-    /** Whether the block that the fault reserves next holds no data. */
     static boolean nextBlockIsEmpty(Machine m, MmId mm) {
         return m.empty(m.call(mm, Reserving.class).next());
     }

@@ -21,15 +21,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The first step of a write fault that allocates a tagged folio, and must then wait for the folio's tag storage.
  *
- * <p>Hardware keeps the tags of a page in a fixed <em>block</em> of memory, the page's tag storage. With dynamic tag
- * storage, the kernel lends unused blocks to ordinary data. That data must migrate away before the block can be
- * reserved for tags. An ordinary fault maps the folio at once, and leaves the reservation to the next access. The
- * faults here reserve during the allocation, as version 2 of the patch series does ({@code reserve_tag_storage} from
+ * <p>An ordinary fault maps the folio at once, and leaves the reservation to the next access. The faults here reserve
+ * during the allocation, as version 2 of the patch series does ({@code reserve_tag_storage} from
  * {@code prep_new_page}). Later, {@link Storage.Claim} reserves each block and maps the folio, or {@link Storage.Fail}
  * frees the folio.
  *
- * <p>A {@code guard} returns null if its step can be taken in the immutable state {@code m}, and otherwise the reason
- * to reject it. Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last block is reserved.
+ * <p>Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last block is reserved.
  */
 public final class TaggedAlloc {
     private TaggedAlloc() {}
@@ -69,10 +66,6 @@ public final class TaggedAlloc {
         }
     }
 
-    /**
-     * Requires that a write fault can allocate this folio, that the folio would get no tag storage at once, and that no
-     * other reservation is in progress.
-     */
     private static @Nullable Rejection canBegin(Machine m, MmId mm, Va va, int order, Pfn page) {
         // Borrow the checks of an ordinary write fault. With a null page, it checks the addresses but no frames.
         Rejection rejection = new dev.pagetwin.spec.op.large.Large.Fault(mm, va, order, /* page= */ null).guard(m);
@@ -91,7 +84,6 @@ public final class TaggedAlloc {
         return anotherTaskIsReserving ? STORAGE_LOCKED : null;
     }
 
-    /** Allocates the folio, and records that the fault must reserve its blocks, beginning with the first. */
     private static Outcome beginReservation(Machine m, MmId mm, Va va, int order, Pfn page) {
         Reserving call = new Reserving(va, page, m.block(page), /* tries= */ 0, /* allocating= */ true);
         return Outcome.ok(m.withFolio(page, Folio.of(order)).withCall(mm, call));

@@ -33,7 +33,6 @@ public record Mlock(MmId mm, Va va, int len) implements Op {
         return Outcome.ok(setVmLocked(m, mm, va, len, true));
     }
 
-    /** Sets or clears {@code VM_LOCKED} on the range. */
     static Machine setVmLocked(Machine m, MmId mm, Va va, int len, boolean value) {
         Mm space = m.mm(mm);
         for (int i = 0; i < len; i++) {

@@ -32,8 +32,7 @@ public record Mmap(MmId mm, Va va, int len, Prot prot, boolean mte) implements O
     @Override
     public Outcome step(Machine m) {
         Mm space = m.mm(mm);
-        // The model has no object for a whole VMA: each page gets a Vma record with the attributes.
-        // The "ghost" map holds what the process must read from each page, which is zeroes for a new mapping.
+        // Each page gets a Vma record of its own, and must read as zeroes.
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
             space = space.withVmas(space.vmas().with(page, new Vma(prot, mte)))

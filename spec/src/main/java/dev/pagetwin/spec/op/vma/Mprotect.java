@@ -38,8 +38,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "mprotect_fixup", by = PROGRAM, text = "{mm}: mprotect on {va}")
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
-    // A guard returns null if its step can be taken in the immutable state m, and otherwise the reason to reject it.
-    // Between steps, the process's call (its system call in progress) is a Protecting, which holds the next PTE.
     @Override
     public @Nullable Rejection guard(Machine m) {
         return Guards.canBeginRangeCall(m, mm, va, len);
@@ -78,16 +76,13 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     public static Pte.Present withVmaAttributes(Machine m, Pte.Present entry, Vma vma) {
         // A private page that is not exclusive stays read-only, so that a write faults and can copy it.
         Prot maxProt = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
-        // pteProt is the VMA's protection, limited to maxProt if the VMA is private.
         return new Pte.Present(entry.page(), vma.pteProt(maxProt), vma.mte(), entry.dirty(), entry.age());
     }
 
-    /** The mprotect in progress in the address space, or null. */
     private static @Nullable Protecting mprotectInProgress(Machine m, MmId mm) {
         return m.alive(mm) && m.mm(mm).call() instanceof Protecting call ? call : null;
     }
 
-    /** The PTE that mprotect will install at the address, or null if the PTE there is not present. */
     public static Pte.@Nullable Present newPte(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).present(va);
         return entry == null
@@ -176,7 +171,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         @Override
         public Outcome step(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            List<Va> pages = m.mm(mm).pagesAt(call.next()); // one page, or all pages of a PMD mapping
+            List<Va> pages = m.mm(mm).pagesAt(call.next());
             Machine out = m;
             for (Va va : pages) {
                 Pte.Present changed = newPte(m, mm, va);
@@ -185,7 +180,6 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             return Outcome.ok(goToNextPteOrFinish(out, mm, call.next().index() + pages.size(), call.last()));
         }
 
-        /** Handles a migration entry, a zero page PTE, or a PTE that reclaim has unmapped. */
         private Machine changeOtherEntry(Machine m, Va va) {
             Pte pte = m.mm(mm).ptes().get(va);
             Vma vma = m.mm(mm).vmas().at(va);

@@ -36,8 +36,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
-    // A guard returns null if its step can be taken in the immutable state m, and otherwise the reason to reject it.
-    // Between steps, the process's call (its system call in progress) is a Moving.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
@@ -105,7 +103,6 @@ public record Mremap(
         return m.mm(mm).call() instanceof Moving call ? call : null;
     }
 
-    /** Whether the move is still unmapping the destination and the tail, and so has no next PTE to move yet. */
     private static boolean isStillClearing(Moving call) {
         return call.next() == null;
     }
@@ -155,15 +152,15 @@ public record Mremap(
         @Override
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            if (table.injects()) { // the page table allocation is made to fail
+            if (table.injects()) {
                 Moving rollback = call.reversed(); // a move with source and destination exchanged
                 return Outcome.failed(Errno.ENOMEM, MremapMove.goToNextPteOrFinish(m, mm, rollback, rollback.from()));
             }
-            Va from = Guards.guaranteed(call.next()); // not null, as the guard has checked
+            Va from = Guards.guaranteed(call.next());
             Mm space = m.mm(mm);
-            Leaf pmd = space.leaves().get(from); // the PMD mapping that starts here, or null
+            Leaf pmd = space.leaves().get(from);
             Mm moved = pmd == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), pmd);
-            List<Va> pages = space.pagesAt(from); // one page, or all pages of the PMD mapping
+            List<Va> pages = space.pagesAt(from);
             for (Va page : pages) {
                 moved = MremapMove.movePte(m, moved, page, call.target(page));
             }

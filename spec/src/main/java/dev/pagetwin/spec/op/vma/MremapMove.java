@@ -16,10 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Takes a moving {@link Mremap} from one stage to the next. It first clears the destination, and the tail of the old
  * range if the new size is smaller. It then creates the new VMA, moves the PTEs, and removes the old VMA. Clearing or
- * moving one PTE is a step of its own. Between steps, a {@link Moving} is recorded as the process's {@code call}.
- *
- * <p>The state {@code m} is immutable, so the methods return the next state. A private address has a <em>ghost</em>:
- * the content that the process must read there. A real kernel has no such state.
+ * moving one PTE is a step of its own.
  */
 final class MremapMove {
     private MremapMove() {}
@@ -60,7 +57,6 @@ final class MremapMove {
         return out;
     }
 
-    /** The first address in the destination or the tail that still has a PTE, or null. */
     static @Nullable Va nextPteToClear(Machine m, MmId mm, Moving call) {
         for (Va page : m.mm(mm).ptes().keys()) {
             if (call.clears(page)) {
@@ -120,7 +116,7 @@ final class MremapMove {
         }
         Content ghost = space.ghost().get(from);
         Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
-        if (ghost == null) { // a shmem page
+        if (ghost == null) {
             return moved;
         }
         return moved.withGhost(moved.ghost().with(from, m.zeroContent()).with(to, ghost));

@@ -28,8 +28,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
-    // Between steps, the process's call (its system call in progress) is a Zapping, which holds the range. guard
-    // returns null if the step can be taken in the immutable state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -51,17 +49,15 @@ public record Zap(MmId mm) implements Op {
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
     static Machine zapPteOrPmd(Machine m, MmId mm, Va va, ZapReason reason) {
         Machine out = PmdMappings.asPtes(m, mm, va);
-        for (Va address : m.mm(mm).pagesAt(va)) { // one page, or all pages of the PMD mapping
+        for (Va address : m.mm(mm).pagesAt(va)) {
             out = zapPte(out, mm, address, reason);
         }
         return out;
     }
 
-    /** Clears one PTE and releases its page or slot. */
     public static Machine zapPte(Machine m, MmId mm, Va va, ZapReason reason) {
         Mm space = m.mm(mm);
         Pte pte = space.ptes().at(va);
-        // withPinDisplaced: if a page was pinned through this address, record that the address no longer maps it.
         Machine out = m.withMm(
                 mm, resetExpectedContent(m, space, va, reason).withoutPte(va).withPinDisplaced(va));
         if (pte instanceof Pte.Present entry) {
@@ -88,7 +84,7 @@ public record Zap(MmId mm) implements Op {
 
     /**
      * Starts a zap: removes the VMAs, except for {@code MADV_DONTNEED}. An address without a PTE needs no later step,
-     * so its expected content (what the process must read there) is updated now.
+     * so its ghost is updated now.
      */
     public static Machine begin(Machine m, MmId mm, Va first, Va last, ZapReason reason) {
         Machine split = PmdMappings.splitAcross(m, mm, first, last);
@@ -107,9 +103,8 @@ public record Zap(MmId mm) implements Op {
     }
 
     /**
-     * Updates the expected content (ghost) of a zapped page, which is what the process must read there. A private page
-     * reads as zero after {@code MADV_DONTNEED}, and has no expected content once it is unmapped. shmem keeps its
-     * content.
+     * Updates the ghost of a zapped page. A private page reads as zero after {@code MADV_DONTNEED}, and has no expected
+     * content once it is unmapped. shmem keeps its content.
      */
     public static Mm resetExpectedContent(Machine m, Mm space, Va va, ZapReason reason) {
         Vma vma = space.vmas().get(va);
@@ -131,7 +126,6 @@ public record Zap(MmId mm) implements Op {
         return call.reason() == ZapReason.EXIT ? removeMm(m, mm) : m.withCall(mm, null);
     }
 
-    /** Removes the address space and drops its pins. */
     private static Machine removeMm(Machine m, MmId mm) {
         Machine out = m.withoutMm(mm);
         for (Va va : m.mm(mm).pins().keys()) {
