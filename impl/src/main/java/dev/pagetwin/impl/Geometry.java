@@ -11,7 +11,7 @@ import org.apiguardian.api.API;
  * @param vas virtual pages per address space
  * @param frames page frames
  * @param slots swap slots
- * @param granules granules per page. A granule is the piece of a page that has one memory tag
+ * @param granules granules per page
  * @param offsets pages of the model's one shmem file; 0 for no file
  * @param order maximum folio order, at least 0
  * @param devices swap devices; the slots are divided evenly among them, in order
@@ -52,7 +52,6 @@ public record Geometry(
             throw new IllegalArgumentException("order=" + order + " is below 0, or larger than all frames");
         }
         requirePositive("devices", devices);
-        // With several devices, each must get the same number of slots, and that must be a multiple of the folio size.
         int pagesOfLargestFolio = 1 << order;
         if (devices > 1 && (devices > MAX_DEVICES || slots % (devices * pagesOfLargestFolio) != 0)) {
             throw new IllegalArgumentException("devices=" + devices + " are too many, or do not divide slots=" + slots

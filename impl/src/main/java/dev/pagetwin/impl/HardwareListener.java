@@ -8,8 +8,7 @@ import dev.pagetwin.spec.id.VpnNo;
  * it. The checker implements this interface to find bugs that the state after the step does not show, such as a missing
  * TLB flush.
  *
- * <p>Several events concern <em>dynamic tag storage</em>. There the kernel lends the memory for tags to data pages, and
- * reserves it for tags again in <em>blocks</em>. A block is identified by its first PFN.
+ * <p>A block of dynamic tag storage is identified by its first PFN.
  */
 public interface HardwareListener {
     /** The frame was allocated. It still has whatever tags its last user left. */
@@ -38,10 +37,8 @@ public interface HardwareListener {
     /** The tag cache lines of the page were cleaned and invalidated. */
     default void tagsCleaned(@PfnNo int pfn) {}
 
-    /** A block was reserved, so tags may now be written to it. */
     default void blockReserved(@PfnNo int block) {}
 
-    /** A block went back to the page allocator. */
     default void blockReleased(@PfnNo int block) {}
 
     // ---- sleeping, page tables and TLBs
@@ -53,7 +50,6 @@ public interface HardwareListener {
      */
     default void mightSleep(boolean atomic) {}
 
-    /** A PTE of address space {@code mm} was written: {@code was} is the old value, and {@code now} the new. */
     default void pteWritten(int mm, @VpnNo int va, long was, long now) {}
 
     /**
@@ -96,6 +92,5 @@ public interface HardwareListener {
     /** Adds the hardware state that outlasts a step, such as dirty cache lines, to a snapshot of the kernel. */
     default void save(Snapshot.Writer out) {}
 
-    /** Reads what {@link #save} wrote. */
     default void load(Snapshot.Reader in) {}
 }

@@ -6,13 +6,10 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /** The only casts from a plain int to a PFN, swap slot or virtual page number. The caller vouches for the unit. */
 public final class Ids {
-    /** No page frame. */
     public static final @PfnNo int NO_PFN = pfn(-1);
 
-    /** No swap slot. */
     public static final @SlotNo int NO_SLOT = slot(-1);
 
-    /** No virtual page. */
     public static final @VpnNo int NO_VPN = vpn(-1);
 
     private Ids() {}

@@ -19,12 +19,8 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The implementation's model of the kernel's memory management. A call such as {@code kernel.reclaim.unmap(...)}
- * executes one atomic step. The superclass {@link KernelPaths} has a field such as {@code reclaim} for each code path,
- * and the field {@code core}, which holds all state. This class adds booting, inspection, consistency checks and
- * snapshots. Not thread-safe.
- *
- * <p>The <em>design</em> is the architecture's code for memory tags, which the kernel calls through {@link ArchHooks}.
+ * The reference implementation's model of the kernel's memory management. A call such as
+ * {@code kernel.reclaim.unmap(...)} executes one atomic step. Not thread-safe.
  *
  * <p>These rules hold for the arguments of all steps:
  *
@@ -51,7 +47,6 @@ public final class Kernel extends KernelPaths {
 
     private @MonotonicNonNull Bulk bulk;
 
-    /** Boots a kernel with the standard code paths. */
     public Kernel(Geometry geometry, Tuning tuning, ArchHooks design) {
         this(geometry, tuning, design, Paths.REFERENCE);
     }
@@ -59,8 +54,6 @@ public final class Kernel extends KernelPaths {
     /**
      * Boots a kernel with one empty address space, number 0, and with swap enabled.
      *
-     * @param geometry the size of the machine
-     * @param tuning the kernel's options
      * @param design a fresh instance, which this kernel then owns
      * @param paths the code paths. A test may replace some of the standard ones, {@link Paths#REFERENCE}
      */
@@ -70,7 +63,6 @@ public final class Kernel extends KernelPaths {
         repCheck = new RepCheck(core);
         hasStandardPaths = paths.isReference();
         design.attach(core.tagAccess);
-        // Create the first address space.
         core.mms.create(0);
         design.initNewContext(0);
     }
@@ -80,7 +72,6 @@ public final class Kernel extends KernelPaths {
      * Call it before the first step.
      */
     public void leaveStaleTags(int tag) {
-        // A page has one 4-bit tag for each granule. Pack the tags of one page, and then write them to every frame.
         byte[] packed = new byte[core.geometry.tagBytes()];
         for (int granule = 0; granule < core.geometry.granules(); granule++) {
             NibbleTags.set(packed, /* base= */ 0, granule, tag);
@@ -102,8 +93,7 @@ public final class Kernel extends KernelPaths {
 
     /**
      * Prepares another CPU's access to a page, which is to race with a step. The access happens just before one of the
-     * step's reads or writes of a PTE. For example, with {@code beforeWrite} true and {@code number} 2, it happens
-     * before the step's second write. The exception is a lockless read with {@code beforeWrite} false: then the step
+     * step's reads or writes of a PTE. The exception is a lockless read with {@code beforeWrite} false: then the step
      * runs just before one of the other CPU's reads.
      *
      * @param beforeWrite true if the access happens before a write, false if before a read
@@ -128,10 +118,6 @@ public final class Kernel extends KernelPaths {
         return core.tuning;
     }
 
-    /**
-     * The classes of the architecture's code: the class of its hooks, and the classes for contpte and for dynamic tag
-     * storage if the machine has these features.
-     */
     public List<Class<?>> archClasses() {
         List<Class<?>> classes = new ArrayList<>();
         classes.add(core.arch.getClass());
@@ -146,12 +132,11 @@ public final class Kernel extends KernelPaths {
         return classes;
     }
 
-    /** The object that saves, loads and checks the design's state. */
     public DesignHooks designState() {
         return core.designState;
     }
 
-    /** Replaces {@link #designState}. Call it before the first step. */
+    /** Call it before the first step. */
     public void setDesignState(DesignHooks state) {
         core.designState = state;
     }
@@ -177,27 +162,26 @@ public final class Kernel extends KernelPaths {
         return !core.storage.isAnyBlockTaken();
     }
 
-    /** The kernel services that the design calls, such as reading and writing tags. */
     public TagAccess tagAccess() {
         return core.tagAccess;
     }
 
-    /** Sets the hardware event listener; null removes it. */
+    /** Null removes the listener. */
     public void setListener(@Nullable HardwareListener listener) {
         core.frames.setListener(listener);
         core.mms.tables().setListener(listener);
         core.storage.setListener(listener);
     }
 
-    /** Sets the keeper of the free lists. Call it before the first step. */
+    /** Call it before the first step. */
     public void setFreeListener(FreeListener listener) {
         core.frames.setFreeListener(listener);
         core.swap.setFreeListener(listener);
     }
 
     /**
-     * Acts like memory pressure on tag storage, the memory for MTE tags: if the design has a {@code reclaim} hook,
-     * asks it to release each block that holds no tags. {@code report} gets a description of each that it keeps.
+     * Acts like memory pressure on tag storage: if the design has a {@code reclaim} hook, asks it to release each block
+     * that holds no tags. {@code report} gets a description of each that it keeps.
      */
     public void reclaimTagStorage(Consumer<String> report) {
         core.storage.reclaimIdleBlocks(report);
@@ -283,7 +267,6 @@ public final class Kernel extends KernelPaths {
         return snapshot(snapshot) == snapshot;
     }
 
-    /** Writes the whole state to {@link #writer}. */
     private void save() {
         // A design that cannot save its state throws its own exception below, whatever the size.
         if (core.designState.canSave() && isTooLargeForSnapshot()) {

@@ -16,27 +16,13 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.Consumer;
 
 /**
- * A live, read-only view of the implementation's kernel state. The checker reads the state through this class, to
- * compare it with the specification's. The getters return raw counters and flags, so they work even if a bug has made
- * the state inconsistent.
+ * A live, read-only view of the implementation's state, which the checker compares with the specification's. The
+ * getters return raw counters and flags, so they work even if a bug has made the state inconsistent.
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. Every index must lie within
- * the machine's sizes, its {@link Geometry}. A getter for a PTE or folio is valid only if that PTE or folio exists and
- * is of the right kind. For example, {@link #pteSlot} requires a swap entry.
- *
- * <p>The machine has at most one file, a shmem file. A page has one memory tag for each <em>granule</em> (16 bytes).
- * Some getters are about these two arm64 features:
- *
- * <ul>
- *   <li>A <em>contpte block</em> is a group of PTEs that share one TLB entry. Hardware may set the young or dirty bit
- *       in any PTE of the block.
- *   <li>With <em>dynamic tag storage</em>, the tags of a page lie in a <em>tag storage block</em>, a group of frames
- *       that can hold either tags or data. The kernel must <em>reserve</em> the block before it stores tags there. If
- *       a page has tags but no tag storage yet, the page is <em>parked</em>: its tags wait in a table keyed by PFN.
- * </ul>
+ * <p>Every index must lie within the machine's sizes, its {@link Geometry}. A getter for a PTE or folio is valid only
+ * if that PTE or folio exists and is of the right kind. For example, {@link #pteSlot} requires a swap entry.
  */
 public final class KernelView {
-    /** The kernel's state, with one field for each subsystem. */
     private final Core k;
 
     private QueryWatch tagWatch = QueryWatch.NONE;
@@ -60,27 +46,22 @@ public final class KernelView {
         return k.mms.alive(mm);
     }
 
-    /** Whether a VMA covers the page. */
     public boolean hasVma(int mm, @VpnNo int va) {
         return VmaFlags.mapped(k.mms.vma(mm, va));
     }
 
-    /** How many pages from {@code va}, and at most {@code max}, are mapped alike or are all unmapped. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
         return k.mms.vmaRunLength(mm, va, max);
     }
 
-    /** Whether any address space has a {@code VM_MTE} VMA. */
     public boolean anyVmaMte() {
         return k.mms.anyTagged();
     }
 
-    /** The VMA's protection. */
     public Prot vmaProt(int mm, @VpnNo int va) {
         return VmaFlags.prot(k.mms.vma(mm, va));
     }
 
-    /** Whether the VMA has {@code VM_MTE}. */
     public boolean vmaMte(int mm, @VpnNo int va) {
         return VmaFlags.mte(k.mms.vma(mm, va));
     }
@@ -111,17 +92,16 @@ public final class KernelView {
         return pte;
     }
 
-    /** The first PTE that is not empty from {@code first} to {@code last}, or -1. */
+    /** Returns -1 if all PTEs from {@code first} to {@code last} are empty. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
         return k.mms.firstPopulated(mm, first, last);
     }
 
-    /** The first swap entry from {@code first} to {@code last}, or -1. */
+    /** Returns -1 if there is no swap entry from {@code first} to {@code last}. */
     public @VpnNo int firstSwapped(int mm, int first, int last) {
         return k.mms.firstSwapped(mm, first, last);
     }
 
-    /** Whether the PTE is a swap entry. */
     public boolean pteSwap(int mm, @VpnNo int va) {
         return PteCodec.isSwap(pte(mm, va));
     }
@@ -149,7 +129,7 @@ public final class KernelView {
         return k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
     }
 
-    /** The page that was pinned at this address, or -1. */
+    /** Returns -1 if no page was pinned at this address. */
     public @PfnNo int pinnedPage(int mm, @VpnNo int va) {
         return k.mms.pins().page(mm, va);
     }
@@ -173,19 +153,18 @@ public final class KernelView {
 
     // ---- the shmem file
 
-    /** The page that the page cache has at the offset, or -1. */
+    /** Returns -1 if the page cache has no page at the offset. */
     public @PfnNo int filePage(int offset) {
         return k.cache.page(offset);
     }
 
-    /** The slot of the shmem swap entry at the offset, or -1. */
+    /** Returns -1 if the offset has no swap entry. */
     public @SlotNo int fileSlot(int offset) {
         return k.cache.slot(offset);
     }
 
     // ---- frames
 
-    /** Whether the frame is free. */
     public boolean isFree(@PfnNo int pfn) {
         return k.frames.isFree(pfn);
     }
@@ -195,17 +174,16 @@ public final class KernelView {
         return k.frames.head(pfn);
     }
 
-    /** The folio's order. */
     public int order(@PfnNo int pfn) {
         return k.frames.order(pfn);
     }
 
-    /** Which kernel path, such as reclaim or migration, holds the folio lock. This only reads the lock. */
+    /** Which kernel path, such as reclaim or migration, holds the folio lock. */
     public FolioLock lockHolder(@PfnNo int pfn) {
         return k.frames.lock(pfn);
     }
 
-    /** The page's migration destination, or -1. */
+    /** Returns -1 if the page has no migration destination. */
     public @PfnNo int migrationTo(@PfnNo int pfn) {
         return k.frames.migrationTo(pfn);
     }
@@ -238,7 +216,7 @@ public final class KernelView {
         return k.frames.writeback(pfn);
     }
 
-    /** The slot for which the page is in the swap cache, or -1. */
+    /** Returns -1 if the page is not in the swap cache. */
     public @SlotNo int folioSlot(@PfnNo int pfn) {
         return k.frames.slot(pfn);
     }
@@ -253,7 +231,7 @@ public final class KernelView {
         return k.frames.data(pfn);
     }
 
-    /** The state of the page's tag flags. A parked page counts as tagged. */
+    /** A parked page, whose tags wait in a table keyed by PFN until it has tag storage, counts as tagged. */
     public TagState tagState(@PfnNo int pfn) {
         return k.storage.isParked(pfn) ? TagState.TAGGED : k.frames.tagState(pfn);
     }
@@ -300,7 +278,6 @@ public final class KernelView {
         return k.frames.refcount(pfn);
     }
 
-    /** The pins on the page's folio. */
     public int pincount(@PfnNo int pfn) {
         return k.frames.pincount(pfn);
     }
@@ -316,12 +293,11 @@ public final class KernelView {
         return k.swap.state(slot);
     }
 
-    /** The slot's swap count: the number of swap entries that refer to it. */
     public int swapCount(@SlotNo int slot) {
         return k.swap.count(slot);
     }
 
-    /** The page that is in the swap cache for the slot, or -1. */
+    /** Returns -1 if the swap cache has no page for the slot. */
     public @PfnNo int cachedAt(@SlotNo int slot) {
         return k.swap.cachedAt(slot);
     }
@@ -358,8 +334,8 @@ public final class KernelView {
     }
 
     /**
-     * Passes {@code report} a description of each leak, such as saved tags that nothing needs any more. Asks each part
-     * of the kernel that can hold tags, in a fixed order.
+     * Passes {@code report} a description of each leak, such as saved tags that nothing needs any more. The order of
+     * the reports is fixed.
      */
     public void leakedTags(Consumer<String> report) {
         k.designState.leakedTags(report);

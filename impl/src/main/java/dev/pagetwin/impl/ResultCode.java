@@ -16,7 +16,6 @@ import java.util.Locale;
  * </ul>
  */
 public final class ResultCode {
-    /** Success without a value. */
     public static final long OK = 0;
 
     private static final int KIND_SHIFT = 32;
@@ -28,17 +27,16 @@ public final class ResultCode {
 
     private ResultCode() {}
 
-    /** Packs a success that returns {@code value}. The overload {@link #value(long)} unpacks it. */
     public static long value(int value) {
         return pack(VALUE, value);
     }
 
-    /** Packs a rejection: a precondition of the step does not hold, and the state is unchanged. */
+    /** A precondition of the step does not hold, and the state is unchanged. */
     public static long rejected(Rejection reason) {
         return pack(REJECTED, reason.ordinal());
     }
 
-    /** Packs a failure with an errno. A failed step may have side effects, which its own documentation lists. */
+    /** A failed step may have side effects, which its own documentation lists. */
     public static long failed(Errno errno) {
         return pack(FAILED, errno.ordinal());
     }
@@ -47,11 +45,7 @@ public final class ResultCode {
         return kind(outcome) == VALUE;
     }
 
-    /**
-     * Unpacks the value that the step returned.
-     *
-     * @throws IllegalArgumentException unless {@link #isValue}
-     */
+    /** @throws IllegalArgumentException unless {@link #isValue} */
     public static int value(long outcome) {
         return payload(outcome, VALUE);
     }
@@ -60,11 +54,7 @@ public final class ResultCode {
         return kind(outcome) == REJECTED;
     }
 
-    /**
-     * The reason for rejection.
-     *
-     * @throws IllegalArgumentException unless {@link #isRejected}
-     */
+    /** @throws IllegalArgumentException unless {@link #isRejected} */
     public static Rejection rejection(long outcome) {
         return REJECTIONS[payload(outcome, REJECTED)];
     }
@@ -73,16 +63,11 @@ public final class ResultCode {
         return kind(outcome) == FAILED;
     }
 
-    /**
-     * The errno.
-     *
-     * @throws IllegalArgumentException unless {@link #isFailed}
-     */
+    /** @throws IllegalArgumentException unless {@link #isFailed} */
     public static Errno errno(long outcome) {
         return ERRNOS[payload(outcome, FAILED)];
     }
 
-    /** Formats a result for display. */
     public static String text(long outcome) {
         return switch (kind(outcome)) {
             case VALUE -> Integer.toHexString(value(outcome));

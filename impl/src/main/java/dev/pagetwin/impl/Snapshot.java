@@ -8,11 +8,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * memory, and the state of the architecture's hooks, such as the tags of swapped-out pages. Immutable; equal states
  * give equal snapshots.
  *
- * <p>A snapshot is an array of longs, called <em>words</em>. Each part of the kernel writes its values to a
- * {@link Writer}, and later reads them from a {@link Reader} in the same order. A long takes a word of its own. Bytes,
- * and ints that fit in a byte, are packed eight to a word. Such a <em>byte word</em> keeps filling up even after longs
- * were appended behind it. For example, writing the byte 1, the long 500 and the byte 2 gives two words: 0x0201 and
- * 500.
+ * <p>A snapshot is an array of longs, called words. Each part of the kernel writes its values to a {@link Writer}, and
+ * later reads them from a {@link Reader} in the same order. A long takes a word of its own. Bytes, and ints that fit in
+ * a byte, are packed eight to a word. Such a word of bytes keeps filling up even after longs were appended behind it.
  */
 public final class Snapshot {
     /** A byte that stands in for an int outside -127 to 127. The int itself is appended as a word of its own. */
@@ -24,17 +22,14 @@ public final class Snapshot {
         this.words = words;
     }
 
-    /** How many words {@link #pack} writes. */
     public int packedWords() {
         return words.length;
     }
 
-    /** Copies the snapshot's words to the array {@code into}, starting at its index {@code from}. */
     public void pack(long[] into, int from) {
         System.arraycopy(words, 0, into, from, words.length);
     }
 
-    /** Rebuilds a snapshot from the {@code length} words that {@link #pack} wrote at the index {@code from}. */
     public static Snapshot unpacked(long[] words, int from, int length) {
         return new Snapshot(Arrays.copyOfRange(words, from, from + length));
     }
@@ -56,10 +51,8 @@ public final class Snapshot {
     public static final class Writer {
         private long[] words = new long[32];
 
-        /** The number of words in use. */
         private int count;
 
-        /** The index of the byte word that is being filled. */
         private int byteWordIndex;
 
         /** The position of the next byte in its word, in bits. {@code Long.SIZE} means that a new word must begin. */
@@ -113,7 +106,6 @@ public final class Snapshot {
             words[count++] = value;
         }
 
-        /** Returns the snapshot and resets the writer. */
         public Snapshot take() {
             Snapshot taken = new Snapshot(Arrays.copyOf(words, count));
             clear();
@@ -135,14 +127,11 @@ public final class Snapshot {
         }
     }
 
-    /** Reads a snapshot's values in the order they were written. */
     public static final class Reader {
         private final long[] words;
 
-        /** The index of the next unread word. */
         private int next;
 
-        /** The word from which bytes are being read. */
         private long byteWord;
 
         /** The position of the next byte in {@link #byteWord}, in bits. {@code Long.SIZE} means that it is used up. */

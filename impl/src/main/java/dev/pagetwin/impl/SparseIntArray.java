@@ -4,12 +4,10 @@ import java.util.Arrays;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
- * An int array whose elements mostly have a default value. An array with few elements has the <em>dense</em> form, a
- * plain {@code int[]}. A larger array has the <em>sparse</em> form, a hash map of the non-default values.
- * {@code SparseIntArrayTest} checks that both forms behave the same.
+ * An int array whose elements mostly have a default value. A small one has the dense form, a plain {@code int[]}. A
+ * larger one has the sparse form, a hash map of the non-default values.
  */
 public final class SparseIntArray {
-    /** The maximum length of the dense form. */
     public static final int MAX_DENSE_LENGTH = 1 << 16;
 
     /** The value of {@link #nonDefaults} when the count is out of date. */
@@ -19,10 +17,9 @@ public final class SparseIntArray {
     private final int length;
     private final boolean sparse;
 
-    /** All elements, in the dense form. Empty in the sparse form. */
+    /** Empty in the sparse form. */
     private final int[] dense;
 
-    /** The non-default elements by index, in the sparse form. */
     private final IntIntHashMap map = new IntIntHashMap();
 
     /** The number of non-default values. After {@link #copy} in the dense form, it is {@code UNKNOWN}. */
@@ -69,7 +66,6 @@ public final class SparseIntArray {
         }
     }
 
-    /** Whether every element has the default value. */
     public boolean isAllDefault() {
         if (nonDefaults == UNKNOWN) {
             nonDefaults = countNonDefaults(0, length);
@@ -77,7 +73,6 @@ public final class SparseIntArray {
         return nonDefaults == 0;
     }
 
-    /** Counts the non-default values in a range of the dense form. */
     private int countNonDefaults(int from, int count) {
         int n = 0;
         for (int i = from; i < from + count; i++) {
@@ -86,7 +81,6 @@ public final class SparseIntArray {
         return n;
     }
 
-    /** Resets a range to the default value. */
     public void clear(int from, int count) {
         if (nonDefaults == 0) {
             return;
@@ -106,7 +100,7 @@ public final class SparseIntArray {
         }
     }
 
-    /** Copies {@code count} elements within the array. The two ranges must not overlap. */
+    /** The two ranges must not overlap. */
     public void copy(int from, int to, int count) {
         if (nonDefaults == 0) {
             return;

@@ -17,9 +17,8 @@ import java.util.Set;
  * promises to skip the call of a hook for each page.
  *
  * <p>Each method whose code a guarantee depends on is annotated with {@link By}. An override that does not repeat the
- * annotation revokes the guarantee. For example, the empty default of {@link ArchHooks#zapPte} is annotated with
- * {@link #ZAP_IDLE}, so munmap need not call it. If a class overrides {@code zapPte} without the annotation, munmap
- * calls the hook for every PTE.
+ * annotation revokes the guarantee. For example, the empty default of {@link ArchHooks#zapPte} has {@link #ZAP_IDLE},
+ * so munmap need not call it.
  */
 public enum Guarantee {
     /** The hook for zapping a PTE is a no-op. */
@@ -45,21 +44,19 @@ public enum Guarantee {
     /** When a page is read from swap, the hooks only initialise its tags and call {@link ArchHooks#swapRestore}. */
     READ_ONLY_RESTORES;
 
-    /** Marks a method that upholds these guarantees. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.METHOD)
     public @interface By {
         Guarantee[] value();
     }
 
-    /** A method signature, for matching overrides. */
     private record Signature(String name, List<Class<?>> parameters) {
         static Signature of(Method method) {
             return new Signature(method.getName(), List.of(method.getParameterTypes()));
         }
     }
 
-    /** The guarantees that these hooks give. A guarantee counts if a method declares it and no override revokes it. */
+    /** A guarantee counts if a method declares it and no override revokes it. */
     public static Set<Guarantee> of(ArchHooks design) {
         Map<Signature, Set<Guarantee>> upheldByOverride = new HashMap<>();
         Set<Guarantee> revoked = EnumSet.noneOf(Guarantee.class);
@@ -73,12 +70,10 @@ public enum Guarantee {
     }
 
     /**
-     * Adds the guarantees that the methods of one class declare or revoke. Call it for a subclass before its
-     * superclass, so that the first method seen with a signature is the override that really runs.
+     * Call it for a subclass before its superclass, so that the first method seen with a signature is the override that
+     * really runs.
      *
      * @param upheldByOverride for each method, the guarantees of the override that runs
-     * @param declared receives every guarantee that a method declares
-     * @param revoked receives every guarantee that a method declares, but its override does not
      */
     private static void collect(
             Class<?> type,
@@ -88,7 +83,6 @@ public enum Guarantee {
         for (Method method : type.getDeclaredMethods()) {
             By by = method.getAnnotation(By.class);
             Set<Guarantee> annotated = by == null ? Set.of() : new HashSet<>(List.of(by.value()));
-            // If a subclass overrides this method, the map has that override's guarantees already, and keeps them.
             Set<Guarantee> upheld = upheldByOverride.computeIfAbsent(Signature.of(method), s -> annotated);
             for (Guarantee guarantee : annotated) {
                 if (!upheld.contains(guarantee)) {

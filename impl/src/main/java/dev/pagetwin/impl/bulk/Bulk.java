@@ -18,14 +18,11 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Runs whole operations, such as a munmap or the swap-out of a range, on the simulated kernel. No other thread runs in
- * between.
+ * Runs whole operations, such as a munmap or the swap-out of a range. No other thread runs in between.
  *
- * <p>The kernel normally advances in <em>steps</em>, such as {@code fork.copy-pte}, which copies one PTE. {@link
- * KernelPaths} has a method for each step. Each public operation here is equivalent to the sequence of steps that its
- * javadoc lists. A step returns a {@link ResultCode}. A step is <em>rejected</em> if its precondition does not hold,
- * and <em>fails</em> if it returns an errno. Unless its javadoc says otherwise, the operation then ends with that
- * result.
+ * <p>Each public operation here is equivalent to the sequence of steps that its javadoc lists. A step is rejected if
+ * its precondition does not hold, and fails if it returns an errno. Unless its javadoc says otherwise, the operation
+ * then ends with that result.
  *
  * <p>Single steps are slow, so each operation loops over its range like this:
  *
@@ -41,23 +38,15 @@ import java.util.Set;
  *
  * <p>{@code BulkTest} checks that both ways reach the same state.
  *
- * <p>Throughout, {@code mm} is the number of an address space, {@code va} a virtual page number, and {@code len} a
- * number of pages. To <em>zap</em> a PTE is to clear it and release its page or swap slot.
+ * <p>Addresses and lengths are in pages.
  */
 public final class Bulk {
-    /** The single steps, for whatever the fast paths do not handle. */
     private final KernelPaths steps;
 
-    /**
-     * The kernel's state. {@code k.mms} has the VMAs and page tables, {@code k.cache} is the page cache of the shmem
-     * file, and {@code k.geometry} has the sizes of the machine. {@code k.calls} records the system call that is in
-     * progress in each address space: its kind, its first or next address ({@code va}) and its last ({@code last}).
-     */
     private final Core k;
 
     private final FastPathPermission fastPaths;
 
-    // The fast paths.
     private final PopulateRuns populateRuns;
     private final ForkRuns forkRuns;
     private final ProtectRuns protectRuns;
@@ -69,7 +58,6 @@ public final class Bulk {
     private final RangeSwapOut rangeSwapOut;
     private final RangeSwapIn rangeSwapIn;
 
-    /** Scratch space for the tags of one page. */
     private final byte[] packedTags;
 
     /** @param referencePaths whether all steps are the standard ones, with none replaced by a variant */
@@ -77,7 +65,6 @@ public final class Bulk {
         this.steps = steps;
         this.k = k;
         fastPaths = new FastPathPermission(k, referencePaths);
-        // What the architecture's hooks promise, such as to do nothing on a zap. A fast path may skip such a hook.
         Set<Guarantee> guarantees = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, guarantees);
         populateRuns = new PopulateRuns(k, guarantees);
@@ -105,7 +92,6 @@ public final class Bulk {
             if (handled == 0) {
                 result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
-                // Move the call on to its next PTE after the run, or end it if none is left.
                 steps.fork.proceed(mm, child, va + handled);
             }
         }
@@ -124,7 +110,6 @@ public final class Bulk {
         return result == ResultCode.OK ? finishZapping(mm) : result;
     }
 
-    /** If the process is in the middle of zapping a range, zaps the rest of that range. */
     private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
             if (fastPaths.isGrantedToForkAndZap()) {
@@ -132,7 +117,6 @@ public final class Bulk {
                 // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);
             }
-            // Without the fast path, the call is still in progress. Finish it by single steps.
             while (k.calls.is(mm, CallKind.ZAPPING)) {
                 steps.zap.zap(mm);
             }
@@ -140,7 +124,7 @@ public final class Bulk {
         return ResultCode.OK;
     }
 
-    /** Zaps all PTEs from {@code first} to {@code last}, a run at a time where possible. The range may be empty. */
+    /** The range may be empty. */
     private void zapRange(int mm, int first, int last, ZapReason reason) {
         @VpnNo int va = nextPopulated(mm, first, last);
         while (va != Ids.NO_VPN) {
@@ -153,7 +137,6 @@ public final class Bulk {
         }
     }
 
-    /** The address of the first non-empty PTE in a range that may be empty, or {@link Ids#NO_VPN}. */
     private @VpnNo int nextPopulated(int mm, int first, int last) {
         return first > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, first, last);
     }
@@ -172,7 +155,6 @@ public final class Bulk {
             if (handled == 0) {
                 result = mprotectPte(mm);
             } else {
-                // Move the call on to its next PTE after the run, or end it if none is left.
                 steps.mprotect.proceed(mm, at + handled, last);
             }
         }
@@ -195,13 +177,9 @@ public final class Bulk {
     }
 
     /**
-     * {@code mremap}, then {@code mremap.clear} until the destination and the tail are empty, then
-     * {@code mremap.move-pte} until all PTEs have moved. The <em>tail</em> is the part of the old range that lies
-     * beyond the new length. A VMA that shrinks in place needs only {@code mremap}, and then {@code zap} for its tail.
-     *
-     * @param len the old length, in pages
-     * @param newLen the new length, in pages
-     * @param to the new address, or {@link Ids#NO_VPN} to resize in place
+     * {@code mremap}, then {@code mremap.clear} until the destination and the tail (the old range beyond
+     * {@code newLen}) are empty, then {@code mremap.move-pte} until all PTEs have moved; a shrink in place needs only
+     * {@code mremap} and {@code zap}. Lengths are in pages, and {@code to} is {@code Ids.NO_VPN} to resize in place.
      */
     public long mremap(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
         long result = steps.mremap.mremap(mm, va, len, newLen, to);
@@ -236,12 +214,10 @@ public final class Bulk {
         return result;
     }
 
-    /** Whether an mremap is still emptying its destination and tail, and so has no next PTE to move. */
     private boolean isClearingForMove(int mm) {
         return k.calls.is(mm, CallKind.MOVING) && k.calls.mremapNext(mm) == Ids.NO_VPN;
     }
 
-    /** Zaps mremap's destination and tail, in address order. */
     private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
         // The single steps zap the lower range first. The tail is an empty range unless the mapping shrinks.
         if (to < va) {
@@ -304,12 +280,7 @@ public final class Bulk {
         return done;
     }
 
-    /**
-     * {@code stg} (store a memory tag) on each granule of each page of the range. A granule is the part of a page that
-     * one tag covers.
-     *
-     * @param pattern gives the tag for each page of the range and each granule
-     */
+    /** {@code stg} (store a memory tag) on each granule of each page of the range. */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
@@ -341,7 +312,6 @@ public final class Bulk {
         }
         int granules = k.geometry.granules();
         for (int granule = 0; granule < granules; granule++) {
-            // Two 4-bit tags go into each byte.
             NibbleTags.set(packedTags, /* base= */ 0, granule, pattern.tag(pageInRange, granule));
         }
         k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, va)), packedTags);
@@ -402,15 +372,11 @@ public final class Bulk {
 
     // ---- statistics
 
-    /**
-     * The number of PTEs handled so far by <em>fast loops</em>. These are the inner loops of the fast
-     * paths, which call no architecture hook.
-     */
+    /** The number of PTEs handled so far by the {@code FastLoop}s. */
     public long batchedPtes() {
         return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
     }
 
-    /** The number of PTEs handled so far by this fast loop. */
     public long batchedPtes(FastLoop loop) {
         return populateRuns.batchedPtes(loop)
                 + forkRuns.batchedPtes(loop)

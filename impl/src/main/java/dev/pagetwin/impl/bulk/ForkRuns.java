@@ -10,18 +10,12 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Speeds up fork for {@link Bulk}, which runs whole system calls, by copying a <em>run</em> of consecutive PTEs at
- * once. A run consists either of swap entries, or of present PTEs of order-0 pages and whole contpte blocks.
+ * The fast path of fork. A run consists either of swap entries, or of present PTEs of order-0 pages and whole contpte
+ * blocks.
  *
- * <p>The arch code may guarantee that its hooks would do nothing. Most present PTEs are then copied by a <em>fast
- * loop</em>, which calls no hook. Where it stops, {@link #forkOne} copies one PTE, and then the fast loop goes on.
- *
- * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces;
- * {@code from} is the index of the parent's PTE, and {@code to} that of the child's. {@code frameWords} has each
- * frame's {@code struct page} as one long.
+ * <p>{@code from} is the index of the parent's PTE in {@code ptes}, and {@code to} that of the child's.
  */
 final class ForkRuns extends PteRuns {
-    /** Whether the hook for copying a PTE does nothing. */
     private final boolean copyHookIsNoOp;
 
     ForkRuns(Core k, Set<Guarantee> guarantees) {
@@ -30,13 +24,13 @@ final class ForkRuns extends PteRuns {
     }
 
     /**
-     * Copies up to {@code max} PTEs of private VMAs, from the virtual page {@code va} on, to the child's empty PTEs.
-     * Returns the number copied. If that is 0, the caller must copy the first PTE in the ordinary, slow way.
+     * Copies up to {@code max} PTEs of private VMAs to the child's empty PTEs. Returns their number; if that is 0, the
+     * caller must take a single step.
      */
     int fork(int mm, int child, @VpnNo int va, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        // The page tables keep counters for each block of 512 PTEs. Staying in one block lets us update them just once.
+        // Staying in one block of 512 PTEs lets us update its counters just once.
         int count = k.mms.countCopiedByFork(mm, va, limitToBlock(to, limitToBlock(from, max)));
         long firstPte = ptes[from];
         if (PteCodec.isSwap(firstPte)) {
@@ -59,7 +53,7 @@ final class ForkRuns extends PteRuns {
                 break;
             }
         }
-        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
+        // The loop has written the raw arrays, so update the PFN bounds and the PTE counters.
         tables.inheritPfnBounds(child, mm);
         tables.updatePteCounts(to, PteCodec.NONE, firstPte, i);
         return i;
@@ -87,7 +81,6 @@ final class ForkRuns extends PteRuns {
             if (!FrameWord.canShare(structPage, requiredFlags)) {
                 return i;
             }
-            // The page gets one more reference and one more mapping, and is no longer exclusive.
             frameWords[pfn] = FrameWord.afterSharing(structPage);
             long shared = PteCodec.wrprotect(pte);
             ptes[from + i] = shared;
@@ -155,7 +148,7 @@ final class ForkRuns extends PteRuns {
         return true;
     }
 
-    /** Copies a run of swap entries to the child, and raises their swap counts. Returns their number. */
+    /** Returns the number of swap entries copied. */
     private int forkSwapped(int mm, int child, @VpnNo int va, int count) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
@@ -167,7 +160,6 @@ final class ForkRuns extends PteRuns {
                 break;
             }
             swap.duplicate(swap.slot(pte));
-            // The entry loses its exclusive bit.
             long shared = PteCodec.swapShared(pte);
             ptes[from + i] = shared;
             ptes[to + i] = shared;

@@ -11,17 +11,10 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Speeds up anonymous write faults for {@link Bulk}, which runs whole system calls, by faulting in many consecutive
- * pages at once.
- *
- * <p>The arch code may guarantee that its hooks only initialise tags. Most pages are then mapped by a <em>fast
- * loop</em>, which calls no hook. Where it stops, {@link #populateOne} maps one page, and then the fast loop goes on.
- *
- * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
- * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
+ * The fast path of anonymous write faults. Its fast loop runs if the design guarantees that its hooks only initialise
+ * tags.
  */
 final class PopulateRuns extends PteRuns {
-    /** Whether the hook for a new page only zeroes its tags, and only if asked to. */
     private final boolean newPageHookOnlyInitsTags;
 
     PopulateRuns(Core k, Set<Guarantee> guarantees) {
@@ -32,18 +25,16 @@ final class PopulateRuns extends PteRuns {
     /**
      * Simulates the first write to up to {@code max} pages of a writable VMA, from the virtual page {@code va} on.
      * Stops at a PTE or frame that is in use. Returns the number of pages. If that is 0, the caller must take an
-     * ordinary, slow fault.
+     * ordinary fault.
      *
      * @param page the frame for the first page; the following pages get the following frames
-     * @param value the data that is written to each page
      */
     int populate(int mm, @VpnNo int va, int max, @PfnNo int page, int value) {
         int at = tables.index(mm, va);
-        // The page tables keep counters for each block of 512 PTEs. Staying in one block lets us update them just once.
+        // Staying in one block of 512 PTEs lets us update its counters just once.
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
-        // The new PTE of every page, except for its PFN.
         long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
         boolean canUseFastLoop = newPageHookOnlyInitsTags && setPteHookAtMostInitsTags();
         // The fast loop skips the hooks, so it must zero the tags and set PG_mte_tagged in their place.
@@ -63,13 +54,12 @@ final class PopulateRuns extends PteRuns {
             }
             i++;
         }
-        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
+        // The loop has written the raw arrays, so update the PFN bounds and the PTE counters.
         tables.widenPfnBounds(mm, page, i);
         tables.updatePteCounts(at, PteCodec.NONE, template, i);
         return i;
     }
 
-    /** Runs the fast loop, and initialises the tags of its pages if asked to. Returns the number of pages. */
     private int runFastLoop(int at, int count, long template, @PfnNo int page, int value, boolean mustInitTags) {
         long untaggedPage = FrameWord.ofNewPage(/* exclusive= */ true, /* dirty= */ false, value);
         long structPage = mustInitTags ? FrameWord.withTagFlags(untaggedPage) : untaggedPage;
@@ -84,7 +74,6 @@ final class PopulateRuns extends PteRuns {
     /**
      * The fast loop: maps consecutive unused frames from {@code page} at empty PTEs. Returns their number.
      *
-     * @param template the new PTE, with PFN 0
      * @param structPage the {@code struct page} that each frame gets
      */
     private static int mapPages(

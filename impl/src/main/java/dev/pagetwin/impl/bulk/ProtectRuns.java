@@ -13,14 +13,10 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Speeds up mprotect for {@link Bulk}, which runs whole system calls, by changing many consecutive PTEs at once.
+ * The fast path of mprotect.
  *
- * <p>A PTE's <em>attributes</em> are all its bits except the PFN. If 100 PTEs have the same attributes, their new
- * attributes are computed only once, and a <em>fast loop</em> combines them with each PFN. A fast loop calls no arch
- * hook. Where it cannot go on, {@link #protectOne} changes one PTE with the hooks.
- *
- * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
- * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
+ * <p>A PTE's attributes are all its bits except the PFN. If 100 PTEs have the same attributes, the new ones are
+ * computed only once, and a fast loop combines them with each PFN.
  */
 final class ProtectRuns extends PteRuns {
     ProtectRuns(Core k, Set<Guarantee> guarantees) {
@@ -28,19 +24,17 @@ final class ProtectRuns extends PteRuns {
     }
 
     /**
-     * Applies the VMA's protection to up to {@code max} present PTEs from the virtual page {@code va}. Returns how many
-     * it has changed. If that is 0, the caller must change the first PTE in the ordinary, slow way.
+     * Applies the VMA's protection to up to {@code max} present PTEs. Returns their number; if that is 0, the caller
+     * must take a single step.
      */
     int protect(Mprotect mprotect, int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        // The change ends where the VMA flags change, or at the end of this block of 512 PTEs.
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
         // A fast loop skips the set_pte_at hook, so we must know that the hook does nothing but initialise tags.
         boolean canUseFastLoop = setPteHookAtMostInitsTags();
         // In a private VMA, only a page with PageAnonExclusive may become writable. Others need copy-on-write.
         boolean needsExclusivePage = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
-        // The attributes that were last seen, and the attributes to which mprotect changes them.
         long oldAttributes = PteCodec.NONE;
         long newAttributes = PteCodec.NONE;
         int i = 0;
@@ -67,7 +61,6 @@ final class ProtectRuns extends PteRuns {
         return i;
     }
 
-    /** Chooses one of the two fast loops, and runs it. Returns the number of PTEs changed. */
     private int runFastLoop(int at, int count, long oldAttributes, long newAttributes, boolean needsExclusivePage) {
         // If the new PTE gives access to tags, the page's tags must have been initialised.
         boolean needsTaggedPage = PteCodec.exposesTags(newAttributes);

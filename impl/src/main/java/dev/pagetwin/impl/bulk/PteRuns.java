@@ -10,15 +10,13 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.Set;
 
 /**
- * The base class of the fast paths that handle many PTEs at once: {@link ForkRuns}, {@link ZapRuns} and their like.
- * {@link Bulk} uses them to run whole system calls. The simulated kernel normally takes one slow <em>step</em> for each
- * PTE. A fast path instead writes the arrays of PTEs and frames directly. {@link SinglePageSwapIn} and
- * {@link SinglePageSwapOut} borrow the same fields, but handle one PTE at a time.
+ * The base class of the fast paths of {@link Bulk}. They write the arrays of PTEs and frames directly.
+ * {@link SinglePageSwapIn} and {@link SinglePageSwapOut} borrow the same fields, but handle one PTE at a time.
  *
- * <p>Each call of a fast path processes one <em>run</em>, a sequence of consecutive ordinary PTEs, and returns its
- * length. If that is 0, {@link Bulk} takes a single step instead. An <em>ordinary</em> PTE is a swap entry, or maps an
- * order-0 folio. PMD mappings, migration entries and the zero page are not ordinary, and only fork and zap know large
- * folios. Most fast paths work alike:
+ * <p>Each call of a fast path processes one run, a sequence of consecutive ordinary PTEs, and returns its length. If
+ * that is 0, {@link Bulk} takes a single step instead. An ordinary PTE is a swap entry, or maps an order-0 folio. PMD
+ * mappings, migration entries and the zero page are not ordinary, and only fork and zap know large folios. Most fast
+ * paths work alike:
  *
  * <ol>
  *   <li>They read once what cannot change during the run, such as the VMA flags and whether any page is pinned.
@@ -34,7 +32,6 @@ import java.util.Set;
  * two. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
  */
 abstract class PteRuns {
-    /** The state of the simulated kernel. */
     final Core k;
 
     final PageTables tables;
@@ -47,13 +44,11 @@ abstract class PteRuns {
     /** The packed {@code struct page} of each frame: the array inside {@link #frames}. */
     final long[] frameWords;
 
-    /** Whether the {@code set_pte_at} hook may have an effect. False if the arch code guarantees that it has none. */
+    /** False if the design guarantees that the {@code set_pte_at} hook has no effect. */
     final boolean setPteHasEffect;
 
-    /** Whether the {@code set_pte_at} hook does nothing but initialise tags: {@link Guarantee#SET_INITS_TAGS}. */
     final boolean setPteInitsTags;
 
-    /** The number of PTEs processed by each {@link FastLoop}. */
     private final long[] batchedPtes = new long[FastLoop.values().length];
 
     PteRuns(Core k, Set<Guarantee> guarantees) {
@@ -67,7 +62,6 @@ abstract class PteRuns {
         setPteInitsTags = guarantees.contains(Guarantee.SET_INITS_TAGS);
     }
 
-    /** Adds {@code entries} to the statistic of PTEs that this fast loop has processed. */
     final void addToStatistics(FastLoop loop, int entries) {
         batchedPtes[loop.ordinal()] += entries;
     }
@@ -76,7 +70,6 @@ abstract class PteRuns {
         return batchedPtes[loop.ordinal()];
     }
 
-    /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code max}. */
     static int limitToBlock(int at, int max) {
         int offsetInBlock = at & (PageTables.BLOCK - 1);
         return Math.min(PageTables.BLOCK - offsetInBlock, max);
@@ -87,7 +80,6 @@ abstract class PteRuns {
         return PteCodec.isPresent(pte) && !PteCodec.isCont(pte);
     }
 
-    /** Whether the {@code set_pte_at} hook may have an effect for this PTE. */
     boolean needsSetPteHook(long pte, @PfnNo int pfn) {
         if (!setPteHasEffect) {
             return false;

@@ -12,23 +12,16 @@ import dev.pagetwin.spec.id.VpnNo;
 /**
  * Swaps in many pages, by page faults or by swapoff, with the same result as the kernel steps that {@link Bulk#swapIn}
  * and {@link Bulk#swapoff} list.
- *
- * <p>The next PTEs are first offered to a <em>fast path</em>, which handles a <em>run</em> of similar PTEs and returns
- * their number. If that is 0, one page is handled on its own. {@code mm} is the number of an address space, and
- * {@code va} a virtual page number.
  */
 final class RangeSwapIn {
-    /** The single steps of the kernel. */
     private final KernelPaths steps;
 
-    /** The kernel's state. {@code k.mms} has the page tables. */
     private final Core k;
 
     private final FastPathPermission fastPaths;
     private final SwapInRuns swapInRuns;
     private final SinglePageSwapIn singlePage;
 
-    /** Where the search for a free page frame resumes. */
     private int frameCursor;
 
     RangeSwapIn(
@@ -67,10 +60,6 @@ final class RangeSwapIn {
         return ResultCode.OK;
     }
 
-    /**
-     * Swaps in one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
-     * steps that {@link Bulk#swapIn} lists.
-     */
     private long swapInPage(int mm, @VpnNo int va) {
         @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
         if (fastPaths.isGranted() && singlePage.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
@@ -102,7 +91,6 @@ final class RangeSwapIn {
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             unuseMm(mm, device);
         }
-        // The shmem file can hold swap entries too, one at each page offset.
         for (int offset = 0; offset < k.geometry.offsets(); offset++) {
             @SlotNo int slot = k.cache.slot(offset);
             if (slot != Ids.NO_SLOT && k.geometry.swapDeviceOf(slot) == device) {
@@ -111,7 +99,6 @@ final class RangeSwapIn {
             }
         }
         int firstSlotOfDevice = k.geometry.firstSlot(device);
-        // Stop as soon as no slot of the device is in use.
         for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
             freeSwapIfUnused(Ids.slot(firstSlotOfDevice + i));
         }
@@ -136,7 +123,6 @@ final class RangeSwapIn {
         }
     }
 
-    /** Swaps in one entry for swapoff: by its fast path if possible, otherwise by single steps. */
     private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
         @PfnNo int frame = nextFreeFrame();
         // The fast path needs mmap_lock for reading, and a slot that is in use but not in the swap cache.
@@ -152,7 +138,6 @@ final class RangeSwapIn {
         }
     }
 
-    /** Reads the slot into the next free frame, unless it is in the swap cache already or no frame is left. */
     private void readIntoSwapCache(@SlotNo int slot) {
         @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFreeFrame() : Ids.NO_PFN;
         if (frame != Ids.NO_PFN) {
@@ -162,11 +147,7 @@ final class RangeSwapIn {
 
     // ---- used by both
 
-    /**
-     * Offers the swap entries from {@code va} to the fast path. Returns how many it has swapped in.
-     *
-     * @param fault true for a page fault, false for swapoff
-     */
+    /** @param fault true for a page fault, false for swapoff */
     private int trySwapInRun(int mm, @VpnNo int va, int max, boolean fault) {
         if (!fastPaths.isGranted()) {
             return 0;
@@ -183,7 +164,6 @@ final class RangeSwapIn {
         return handled;
     }
 
-    /** Removes the slot's page from the swap cache if no swap entry refers to the slot. */
     private void freeSwapIfUnused(@SlotNo int slot) {
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (cached != Ids.NO_PFN && k.swap.count(slot) == 0) {
@@ -191,7 +171,6 @@ final class RangeSwapIn {
         }
     }
 
-    /** Advances the cursor to a free frame and returns it, or {@link Ids#NO_PFN} if none is left. */
     private @PfnNo int nextFreeFrame() {
         while (frameCursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(frameCursor))) {
             frameCursor++;
@@ -199,7 +178,6 @@ final class RangeSwapIn {
         return frameCursor < k.geometry.frames() ? Ids.pfn(frameCursor) : Ids.NO_PFN;
     }
 
-    /** The address of the first swap entry in a range that may be empty, or {@link Ids#NO_VPN}. */
     private @VpnNo int nextSwapEntry(int mm, int first, int last) {
         return first > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, first, last);
     }

@@ -13,23 +13,16 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * Swaps out the pages of an address range, with the same result as the kernel steps that {@link Bulk#swapOut} lists.
- *
- * <p>The next PTEs are first offered to a <em>fast path</em>, which handles a <em>run</em> of similar PTEs and returns
- * their number. If that is 0, one page is handled on its own. {@code mm} is the number of an address space, and
- * {@code va} a virtual page number.
  */
 final class RangeSwapOut {
-    /** The single steps of the kernel. */
     private final KernelPaths steps;
 
-    /** The kernel's state. {@code k.mms} has the page tables. */
     private final Core k;
 
     private final FastPathPermission fastPaths;
     private final SwapOutRuns swapOutRuns;
     private final SinglePageSwapOut singlePage;
 
-    /** Where the search for a free swap slot resumes. */
     private int slotCursor;
 
     RangeSwapOut(
@@ -66,12 +59,10 @@ final class RangeSwapOut {
         return ResultCode.OK;
     }
 
-    /** The first mapped PTE or migration entry in a range that may be empty, or {@link Ids#NO_VPN}. */
     private @VpnNo int nextWithPage(int mm, int first, int last) {
         return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
     }
 
-    /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
     private int trySwapOutRun(int mm, @VpnNo int va, int max) {
         if (!fastPaths.isGranted()) {
             return 0;
@@ -85,10 +76,6 @@ final class RangeSwapOut {
         return handled;
     }
 
-    /**
-     * Swaps out one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
-     * steps that {@link Bulk#swapOut} lists.
-     */
     private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextFreeSlot();
         // permitsReclaim() means that no system call in progress holds a page table lock.
@@ -102,7 +89,6 @@ final class RangeSwapOut {
         if (isolateResult != ResultCode.OK) {
             return;
         }
-        // dupFails and FailNth can inject failures of swap_duplicate and of memory allocations. None is injected here.
         long unmapResult = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER);
         boolean canDrop = unmapResult == ResultCode.OK && k.frames.mapcount(pfn) == 0;
         if (canDrop && k.frames.dirty(pfn)) {
@@ -130,7 +116,6 @@ final class RangeSwapOut {
         return steps.reclaim.isolate(pfn) == ResultCode.OK;
     }
 
-    /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
     private @SlotNo int nextFreeSlot() {
         while (slotCursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(slotCursor))) {
             slotCursor++;

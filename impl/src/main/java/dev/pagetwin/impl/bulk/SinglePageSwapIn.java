@@ -11,24 +11,18 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Swaps in one page, for a page fault or for swapoff, in one go. The result is that of the simulated kernel's ordinary
- * code, which takes several steps. {@link SwapInRuns} is faster still, but this class also accepts a slot that several
- * PTEs share, and arch code that needs all its hooks called.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k.arch} has the arch
- * hooks. {@code k.guards} has preconditions, each of which returns the reason for a rejection, or null if it holds.
+ * Swaps in one page in one go. {@link SwapInRuns} is faster, but this class also accepts a slot that several PTEs
+ * share, and a design that needs all its hooks called.
  */
 final class SinglePageSwapIn extends PteRuns {
     SinglePageSwapIn(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
     }
 
-    /** Whether a fault on this swap entry in a private VMA may start and read the slot. */
     boolean faultCanRead(int mm, @VpnNo int va, @SlotNo int slot) {
         return permitsReadFault(mm, k.mms.vma(mm, va)) && k.guards.canReadSlot(slot) == null;
     }
 
-    /** Whether a read fault may start: the VMA with these flags is private and readable, and mmap_lock is free. */
     boolean permitsReadFault(int mm, byte vma) {
         return VmaFlags.mapped(vma)
                 && !VmaFlags.shared(vma)
@@ -37,11 +31,8 @@ final class SinglePageSwapIn extends PteRuns {
     }
 
     /**
-     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0.
-     *
-     * <p>An ordinary swap-in may have to wait until memory is reserved for the page's tags, or until another task has
-     * initialised them. Neither happens here. This class is used only if every frame has memory for its tags, and no
-     * other task knows the new page.
+     * Never waits for tag storage or for another task to initialise the tags: this class is used only if every frame
+     * has tag storage, and no other task knows the new page.
      *
      * @param fault true for a page fault, false for swapoff
      */
@@ -53,7 +44,7 @@ final class SinglePageSwapIn extends PteRuns {
         }
     }
 
-    /** Swap-in with swap count 1. Skips the swap cache, which the page would leave immediately. */
+    /** Skips the swap cache, which the page would leave immediately. */
     private void swapInAlone(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
         frames.allocate(pfn);
         k.arch.prepNewPage(pfn, /* zero= */ false, /* zeroTags= */ false);
@@ -81,11 +72,10 @@ final class SinglePageSwapIn extends PteRuns {
         k.release.swapFree(slot);
     }
 
-    /** Swap-in of a shared slot. The page stays in the swap cache and is not exclusive. */
+    /** The page stays in the swap cache and is not exclusive. */
     private void swapInShared(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
         Readahead.intoCache(k, slot, pfn);
         long pte = k.mapping.swapInPte(mm, va, pfn);
-        // Take a reference for the new mapping.
         frames.get(pfn);
         k.mapping.swapRestore(slot, pfn);
         k.arch.restoreOne(mm, va, pte, slot, pfn);

@@ -12,20 +12,12 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Swaps out one page in one go. The result is that of the simulated kernel's ordinary reclaim code, which takes several
- * steps. {@link SwapOutRuns} is faster still, but this class also accepts arch code that needs all its hooks called.
- *
- * <p>Only the common case is handled: an order-0, unlocked page whose only reference is one PTE.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k.arch} has the arch
- * hooks. A hook may allocate memory only between {@code beginAllocations} and {@code endAllocations}, and
- * {@code FailNth.NEVER} means that we inject no allocation failure.
+ * Swaps out one page in one go: an order-0, unlocked page whose only reference is one PTE. {@link SwapOutRuns} is
+ * faster, but this class also accepts a design that needs all its hooks called.
  */
 final class SinglePageSwapOut extends PteRuns {
-    /** Used only to free pages. */
     private final ZapRuns zap;
 
-    /** Whether the hooks for unmapping a page and dropping it from the swap cache do nothing. */
     private final boolean unmapHooksAreNoOps;
 
     SinglePageSwapOut(Core k, Set<Guarantee> guarantees, ZapRuns zap) {
@@ -59,7 +51,6 @@ final class SinglePageSwapOut extends PteRuns {
             unmapWithHooks(mm, va, pte, pfn, slot);
             return true;
         }
-        // Take the free slot, by raising its swap count from 0 to 1.
         swap.duplicate(slot);
         replacePte(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
         writeAndFree(pfn, slot);
@@ -68,7 +59,6 @@ final class SinglePageSwapOut extends PteRuns {
 
     /** Whether the slot is free, its device is on, and no device of higher priority has room. */
     boolean canAllocateSlot(@SlotNo int slot) {
-        // The guard returns the reason for a rejection, or null if there is none.
         return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
     }
 
@@ -77,10 +67,7 @@ final class SinglePageSwapOut extends PteRuns {
         tables.updatePteCounts(at, oldPte, newPte, /* count= */ 1);
     }
 
-    /**
-     * Writes out and frees a page whose PTE has just become a swap entry. If saving its tags fails, the page is put in
-     * the swap cache instead.
-     */
+    /** If saving the tags fails, the page is put in the swap cache instead. */
     void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
@@ -89,16 +76,12 @@ final class SinglePageSwapOut extends PteRuns {
             swap.setData(slot, frames.data(pfn));
             zap.free(pfn);
         } else {
-            // Drop the old PTE's mapping and reference.
             frames.dropMappingAndReference(pfn, /* dirty= */ true);
             k.release.addToSwapCache(pfn, slot);
         }
     }
 
-    /**
-     * Swaps out one page through the swap cache, and calls all hooks. The arch code may save the tags when the page is
-     * unmapped, or when it is written. If saving fails at either point, the page stays in memory.
-     */
+    /** The design may save the tags at unmap or at writeback. If either fails, the page stays in memory. */
     private void unmapWithHooks(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot) {
         k.release.addToSwapCache(pfn, slot);
         frames.setDirty(pfn, true);
@@ -107,12 +90,10 @@ final class SinglePageSwapOut extends PteRuns {
         boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
         k.tagAccess.endAllocations();
         if (!saved) {
-            // The PTE stays, so undo swap.duplicate().
             k.release.swapFree(slot);
             return;
         }
         k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
-        // Drop the mapping and its reference.
         frames.dropMappingAndReference(pfn, /* dirty= */ false);
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean readyToWrite = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);

@@ -10,21 +10,10 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
 import java.util.Set;
 
-/**
- * Speeds up {@code zap_pte_range} for {@link Bulk}, which runs whole system calls. To <em>zap</em> a PTE is to clear it
- * and release its page or swap slot. This class zaps a <em>run</em> of consecutive similar PTEs at once.
- *
- * <p>Most PTEs are handled by a <em>fast loop</em>, which calls no arch hook. Where it stops, one PTE is zapped with
- * the hooks, and then the fast loop goes on.
- *
- * <p>The code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and {@code at}
- * is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
- */
+/** The fast path of {@code zap_pte_range}. */
 final class ZapRuns extends PteRuns {
-    /** Whether the hook for zapping a PTE does nothing. */
     private final boolean zapHookIsNoOp;
 
-    /** Whether the hook for freeing a page only clears its tag flags. */
     private final boolean freeClearsFlags;
 
     /** Whether the kernel has a shmem file, whose pages the fast loop must leave alone. */
@@ -32,20 +21,18 @@ final class ZapRuns extends PteRuns {
 
     ZapRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
-        // offsets() is the size of the file in pages.
         hasFile = k.geometry.offsets() > 0;
         zapHookIsNoOp = guarantees.contains(Guarantee.ZAP_IDLE);
         freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
     /**
-     * Zaps up to {@code max} PTEs from {@code va}. They are all present or all swap entries, like the first PTE.
-     * Returns the number zapped. If that is 0, the caller must zap the first PTE in the ordinary, slow way.
+     * Zaps up to {@code max} PTEs, all present or all swap entries. Returns their number; if that is 0, the caller must
+     * take a single step.
      */
     int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        // The page tables keep counters for each block of 512 PTEs. The run stays within one block, so that one update
-        // of the counters suffices below.
+        // Staying in one block of 512 PTEs lets us update its counters just once.
         int count = limitToBlock(at, max);
         boolean anyPins = !k.mms.pins().isEmpty();
         long firstPte = ptes[at];
@@ -70,7 +57,7 @@ final class ZapRuns extends PteRuns {
             }
             i += zapped;
         }
-        // The loop has written the raw array. Bring the PTE counters up to date.
+        // The loop has written the raw array, so update the PTE counters.
         tables.updatePteCounts(at, firstPte, PteCodec.NONE, i);
         return i;
     }
@@ -91,10 +78,8 @@ final class ZapRuns extends PteRuns {
             int pfn = PteCodec.pfn(pte);
             long structPage = frameWords[pfn];
             if (freesPages && FrameWord.isMappedOnce(structPage)) {
-                // This was the only mapping, so the page is freed.
                 frameWords[pfn] = FrameWord.UNUSED;
             } else if (FrameWord.isMappedSeveralTimes(structPage) && !isShmemPage(pfn)) {
-                // Other mappings remain. Drop one reference and one mapping.
                 frameWords[pfn] = FrameWord.afterUnmapping(structPage);
             } else {
                 return i;
@@ -134,11 +119,8 @@ final class ZapRuns extends PteRuns {
     }
 
     /**
-     * Zaps one PTE. Returns false, changing nothing, if the PTE does not belong to the run. A run consists either of
-     * swap entries, or of PTEs that map order-0 pages outside the swap cache.
-     *
-     * @param swapped whether the run consists of swap entries
-     * @param anyPins whether any page is pinned
+     * Returns false, changing nothing, if the PTE does not belong to the run. A run consists either of swap entries, or
+     * of PTEs that map order-0 pages outside the swap cache.
      */
     private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean anyPins) {
         long pte = PteCodec.canonical(ptes[at]);
@@ -153,7 +135,6 @@ final class ZapRuns extends PteRuns {
         }
         ptes[at] = PteCodec.NONE;
         if (anyPins) {
-            // If a page was pinned through this address, record that it is no longer mapped here.
             k.mms.pins().markUnmapped(mm, va);
         }
         if (swapped) {
@@ -170,7 +151,6 @@ final class ZapRuns extends PteRuns {
         return true;
     }
 
-    /** Frees an order-0 page that nobody uses any more. */
     void free(@PfnNo int pfn) {
         if (freeClearsFlags) {
             k.storage.free(pfn, /* pages= */ 1);

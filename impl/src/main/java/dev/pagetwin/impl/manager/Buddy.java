@@ -13,7 +13,6 @@ final class Buddy {
     private final int start;
     private final int end;
 
-    /** The head of each order's circular list of free runs, or NONE. */
     private final int[] heads = new int[MAX_ORDER + 1];
 
     // These three are indexed by a run's first number, less start.
@@ -80,7 +79,6 @@ final class Buddy {
         return NONE;
     }
 
-    /** Allocates this very run, if all of it is free. */
     boolean takeAt(int wanted, int order) {
         int run = wanted % (1 << order) == 0 ? freeRunAround(wanted, order) : NONE;
         if (run != NONE) {
@@ -114,7 +112,6 @@ final class Buddy {
         return run >= start && run < end && orderIfFree[run - start] == order;
     }
 
-    /** Halves a free run down to the wanted one, and frees the other halves. */
     private int cut(int run, int wanted, int order) {
         int runOrder = orderIfFree[run - start];
         unlink(run);

@@ -30,11 +30,7 @@ final class Evacuator {
         return false;
     }
 
-    /**
-     * Empties frames that the caller withholds. Returns false if a page is pinned or finds no room.
-     *
-     * @param keep see {@link Reclaimer#reclaimFor}
-     */
+    /** Empties frames that the caller withholds. Returns false if a page is pinned or finds no room. */
     boolean empty(int first, int count, @PfnNo int keep, VmEvent reason) {
         if (anyPinned(first, count)) {
             return false;

@@ -106,7 +106,6 @@ public final class FreeFrames {
         return view.blockUsers(block) > 0;
     }
 
-    /** What the policy chooses, without reclaim. */
     @PfnNo
     int allocate(int order, boolean tagged) {
         int listed = countAll();
@@ -151,7 +150,6 @@ public final class FreeFrames {
         }
     }
 
-    /** Undoes one {@link #withhold}. */
     void release(int first, int count) {
         for (int frame = first; frame < first + count; frame++) {
             holds[frame]--;

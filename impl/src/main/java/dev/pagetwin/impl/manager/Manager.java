@@ -458,7 +458,6 @@ public final class Manager implements Memory {
         }
     }
 
-    /** The first unmapped page from {@code page}, or {@code end}. */
     private int firstHole(int pid, int page, int end) {
         int va = page;
         while (va < end && view.hasVma(pid, Ids.vpn(va))) {

@@ -156,7 +156,6 @@ final class Reclaimer {
         return true;
     }
 
-    /** Locks the folio for reclaim, in the swap cache. */
     private boolean isolate(@PfnNo int head) {
         if (view.folioSlot(head) != Ids.NO_SLOT) {
             must(steps.reclaimIsolate(head));

@@ -21,7 +21,6 @@ final class ReverseMap {
     private final int processes;
     private final int[] address;
 
-    /** The process in which the search begins. */
     private final int[] likelyOwner;
 
     /** A frame has more addresses only if mremap has moved it in some of the processes that share it. */
@@ -72,7 +71,6 @@ final class ReverseMap {
         return !found.isEmpty();
     }
 
-    /** Adds the frame's PTEs at this address, until {@code found} has the wanted size. */
     private void find(@PfnNo int frame, @VpnNo int va, int wanted, List<Mapping> found) {
         int mm = likelyOwner[frame];
         for (int left = processes; left > 0 && found.size() < wanted; left--) {

@@ -11,43 +11,33 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * All address spaces ({@code mm_struct}) of the simulated kernel: their VMAs, page tables and pins.
+ * The VMAs, page tables and pins of all address spaces ({@code mm_struct}).
  *
- * <p>An address space is identified by a number, {@code mm}, and a virtual page in it by another, {@code va}.
- *
- * <p>There are no VMA objects. Instead, each virtual page has a byte with the flags of its VMA, so a VMA of four pages
- * is just four equal bytes. The arrays are indexed by {@code mm * pagesPerMm + va}. For example, with 8 pages in each
- * address space, page 3 of address space 1 has its VMA flags in {@code vmas[11]} and its PTE in {@code ptes[11]}. All
- * shared VMAs map the machine's only file, a shmem file.
+ * <p>There are no VMA objects. Each virtual page has a byte with the flags of its VMA. The arrays are indexed by
+ * {@code mm * pagesPerMm + va}. All shared VMAs map the machine's only file, a shmem file.
  *
  * <p>There is no PMD level either. A PMD mapping (a huge page) is stored as one PTE for each of its pages, and is
  * marked in a {@link PmdBitmap}.
  */
 public final class AddressSpaces {
-    /** The file offset of a page that is not in a shared VMA. */
     private static final int NO_OFFSET = -1;
 
-    /** The number of address spaces. */
     private final int mmCount;
 
-    /** The number of virtual pages in each address space. */
     private final int pagesPerMm;
 
-    /** 1 for each address space that exists, otherwise 0. */
     private final byte[] alive;
 
     private final PageTables tables;
 
-    /** The raw PTEs: the array inside {@link #tables}. Only read here, except when a snapshot is loaded. */
+    /** The array inside {@link #tables}. Only read here, except when a snapshot is loaded. */
     private final long[] ptes;
 
-    /** The {@link VmaFlags} of each virtual page. */
     private final byte[] vmas;
 
     /** The shmem offset of each virtual page. Has length 0 if there is no file. */
     private final SparseIntArray offsets;
 
-    /** For each address space, how many of its pages lie in VMAs with memory tagging ({@code VM_MTE}). */
     private final int[] mtePages;
 
     /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
@@ -76,12 +66,10 @@ public final class AddressSpaces {
         return tables;
     }
 
-    /** The pages that are pinned with {@code pin_user_pages}. */
     public PinTable pins() {
         return pins;
     }
 
-    /** The number of the last virtual page, which is the same in all address spaces. */
     public @VpnNo int lastVa() {
         return Ids.vpn(pagesPerMm - 1);
     }
@@ -92,13 +80,11 @@ public final class AddressSpaces {
         return alive[mm] != 0;
     }
 
-    /** Creates an empty address space. */
     public void create(int mm) {
         remove(mm);
         alive[mm] = 1;
     }
 
-    /** Removes an address space and its contents. */
     public void remove(int mm) {
         alive[mm] = 0;
         tables.remove(mm);
@@ -113,12 +99,10 @@ public final class AddressSpaces {
 
     // ---- VMAs
 
-    /** Whether the machine has a shmem file, and so keeps file offsets. */
     private boolean hasFile() {
         return offsets.length() > 0;
     }
 
-    /** Whether any address space has a {@code VM_MTE} VMA. */
     public boolean anyTagged() {
         for (int mm = 0; mm < mmCount; mm++) {
             if (alive(mm) && mtePages[mm] > 0) {
@@ -128,31 +112,21 @@ public final class AddressSpaces {
         return false;
     }
 
-    /**
-     * The VMA's attributes at this page, as {@link VmaFlags}.
-     *
-     * @throws IndexOutOfBoundsException if {@code va} is outside the address space
-     */
+    /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
     public byte vma(int mm, @VpnNo int va) {
         return vmas[mm * pagesPerMm + Objects.checkIndex(va, pagesPerMm)];
     }
 
-    /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
         if (max == 1) {
             return 1;
         }
         int index = mm * pagesPerMm + va;
-        // Compare the flags of each page with the flags of the next page. The first page that differs from its
-        // successor is the last page of the run. mismatch() returns -1 if no page differs.
         int lastOfRun = Arrays.mismatch(vmas, index, index + max - 1, vmas, index + 1, index + max);
         return lastOfRun < 0 ? max : lastOfRun + 1;
     }
 
-    /**
-     * Counts the consecutive pages from {@code va} that lie in VMAs whose PTEs are copied by fork, up to {@code max}.
-     * The range must lie within the address space.
-     */
+    /** The range must lie within the address space. */
     public int countCopiedByFork(int mm, @VpnNo int va, int max) {
         int copiedPages = 0;
         while (copiedPages < max && VmaFlags.copied(vma(mm, Ids.vpn(va + copiedPages)))) {
@@ -161,7 +135,7 @@ public final class AddressSpaces {
         return copiedPages;
     }
 
-    /** Like {@link #setVma}, for {@code count} pages. All these pages must have the same VMA flags before the call. */
+    /** All the pages must have the same VMA flags before the call. */
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
         int index = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
@@ -173,7 +147,7 @@ public final class AddressSpaces {
         }
     }
 
-    /** Sets a page's VMA flags. Clears its file offset unless the VMA is shared. */
+    /** Clears the page's file offset unless the VMA is shared. */
     public void setVma(int mm, @VpnNo int va, byte flags) {
         int index = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
@@ -185,7 +159,6 @@ public final class AddressSpaces {
         }
     }
 
-    /** Removes the VMAs from a range of pages. */
     public void removeVmas(int mm, int first, int count) {
         int index = mm * pagesPerMm + first;
         int done = 0;
@@ -220,7 +193,6 @@ public final class AddressSpaces {
         if (hasFile()) {
             offsets.copy(mm * pagesPerMm, child * pagesPerMm, pagesPerMm);
         }
-        // Everything was copied. Now correct the child, one run of pages with equal flags at a time.
         int va = 0;
         while (va < pagesPerMm) {
             int runLength = vmaRunLength(child, Ids.vpn(va), pagesPerMm - va);
@@ -239,9 +211,7 @@ public final class AddressSpaces {
     // ---- PTEs
 
     /**
-     * {@code ptep_get}: the PTE, in the format of {@link PteCodec}. On arm64, a <em>contpte block</em> of PTEs shares
-     * one TLB entry, and hardware may set the young or dirty bit in any of them. The result has these bits from the
-     * whole block.
+     * {@code ptep_get}: the PTE, with the young and dirty bits of its whole contpte block.
      *
      * @throws IndexOutOfBoundsException if {@code va} is outside the address space
      */
@@ -286,7 +256,6 @@ public final class AddressSpaces {
         if (isPmdMapped(mm, va)) {
             tables.hardwareMarkPmd(mm, pmdStart(va), 1 << pmdOrder, /* write= */ false);
         } else if (tables.cpu().managesDirty()) {
-            // This CPU updates the young and dirty flags in hardware.
             tables.hardwareYoung(mm, va);
         } else {
             faultToSetYoungOrDirty(mm, va, /* write= */ false);
@@ -305,8 +274,8 @@ public final class AddressSpaces {
     }
 
     /**
-     * Simulates an access by a CPU that cannot set the young and dirty bits itself. The CPU faults, and the kernel sets
-     * the bits. If the CPU would fault again, the page table code has a bug, which is thrown as a {@link RepError}.
+     * A CPU that cannot set young and dirty faults, and the kernel sets them. A repeated fault is a bug of the page
+     * table code, thrown as a {@link RepError}.
      */
     private void faultToSetYoungOrDirty(int mm, @VpnNo int va, boolean write) {
         boolean resolved = resolveFlagFault(mm, va, write);
@@ -329,8 +298,7 @@ public final class AddressSpaces {
     }
 
     /**
-     * Whether the PTE allows this access without any update. That matters for a CPU or device that cannot set the young
-     * and dirty bits itself: it faults unless the PTE is young already and, for a write, dirty already.
+     * A CPU or device that cannot set young and dirty faults unless the PTE is young already and, for a write, dirty.
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
         long pte = ptes[mm * pagesPerMm + va];
@@ -356,17 +324,14 @@ public final class AddressSpaces {
         return pmdOrder != 0 && pmdBitmap.isSet(mm, va);
     }
 
-    /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
     public void setPmdMapped(int mm, int va, boolean value) {
         pmdBitmap.set(mm, va, value);
     }
 
-    /** The number of PMD mappings of a folio in all address spaces. */
     public int pmdMappingsOf(@PfnNo int head) {
         return pmdBitmap.countPmdsOf(head, /* withMigrationEntries= */ false);
     }
 
-    /** The number of PMD mappings and PMD migration entries of a folio in all address spaces. */
     public int pmdEntriesOf(@PfnNo int head) {
         return pmdBitmap.countPmdsOf(head, /* withMigrationEntries= */ true);
     }
@@ -376,7 +341,6 @@ public final class AddressSpaces {
         return isPmdMapped(mm, va) ? 1 << pmdOrder : 1;
     }
 
-    /** Rounds a virtual page down to a PMD boundary. */
     public @VpnNo int pmdStart(@VpnNo int va) {
         int range = va >> pmdOrder;
         return Ids.vpn(range << pmdOrder);
@@ -384,17 +348,14 @@ public final class AddressSpaces {
 
     // ---- searches for PTEs
 
-    /** The address of the first non-empty PTE from {@code first} to {@code last}, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.NON_EMPTY_MASK);
     }
 
-    /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstSwapped(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
     }
 
-    /** The first migration entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstMigrating(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.MIGRATION_MASK);
     }
@@ -404,11 +365,6 @@ public final class AddressSpaces {
         return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
     }
 
-    /**
-     * The address of the first PTE in the range that is of a wanted kind, or {@link Ids#NO_VPN}.
-     *
-     * @param kinds a bit mask from {@link PteCounts}, with one bit for each kind of PTE, such as present or swap entry
-     */
     private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
         int base = mm * pagesPerMm;
         int index = tables.firstOfKinds(base + first, base + last, kinds);
@@ -416,10 +372,8 @@ public final class AddressSpaces {
         return index <= base + last ? Ids.vpn(index - base) : Ids.NO_VPN;
     }
 
-    /** Whether some migration entry, of any address space, refers to the page. */
     public boolean anyMigration(@PfnNo int pfn) {
         int last = ptes.length - 1;
-        // Jump from one migration entry to the next, through the PTEs of all address spaces.
         int index = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
         while (index <= last) {
             if (PteCodec.migrationPfn(ptes[index]) == pfn) {
@@ -465,9 +419,6 @@ public final class AddressSpaces {
 
     // ---- self-check
 
-    /**
-     * Recounts everything for which a counter is kept. Describes the first wrong counter, or returns an empty string.
-     */
     public String miscounted() {
         for (int mm = 0; mm < mmCount; mm++) {
             if (mtePages[mm] != countMtePages(mm)) {

@@ -2,13 +2,11 @@ package dev.pagetwin.impl.mm;
 
 /** The system call or page fault in progress in an address space. */
 public enum CallKind {
-    /** No call in progress. */
     NONE,
     /** munmap, MADV_DONTNEED or exit. */
     ZAPPING,
     /** fork, in the parent. */
     FORKING,
-    /** mprotect. */
     PROTECTING,
     /** mremap to a new address. */
     MOVING,

@@ -2,15 +2,10 @@ package dev.pagetwin.impl.mm;
 
 import dev.pagetwin.impl.Geometry;
 
-/**
- * Checks the raw fields that {@link Calls} keeps for the system call or page fault in progress in one address space,
- * {@code mm}. The kinds of call share these fields. Each field must be in range, and must be 0 if the kind of call does
- * not use it.
- */
+/** Checks the raw fields of {@link Calls}: each must be in range, and 0 if the kind of call does not use it. */
 final class CallSelfCheck {
     private CallSelfCheck() {}
 
-    /** Describes an invalid field of the call, or returns an empty string. */
     static String malformed(Calls calls, int mm, Geometry geometry) {
         if (!isIndex(calls.kind[mm], Calls.CALL_KINDS.length) || !isIndex(calls.reason[mm], Calls.ZAP_REASONS.length)) {
             return "the call is of no known kind";
@@ -43,14 +38,12 @@ final class CallSelfCheck {
                 && isIndex(calls.size[mm], pagesPerMm + 1);
     }
 
-    /** Whether a field has a value that only an mremap may give it. */
     private static boolean hasMremapField(Calls calls, int mm) {
         boolean hasLength = !calls.is(mm, CallKind.RESERVING) && calls.lenOrTries[mm] != 0;
         // Only an mremap may have NO_VPN, which is negative, in lastOrNext.
         return calls.lastOrNext[mm] < 0 || calls.to[mm] != 0 || hasLength || calls.size[mm] != 0;
     }
 
-    /** Whether each field that the kind of call does not use is 0, and a call that must hold a page has one. */
     private static boolean unusedFieldsAreZero(Calls calls, int mm) {
         boolean noVa = calls.va[mm] == 0;
         boolean noLast = calls.lastOrNext[mm] == 0;
@@ -60,7 +53,6 @@ final class CallSelfCheck {
         boolean noSource = calls.sourceOrBlock[mm] == 0;
         boolean noSlot = calls.slot[mm] == 0;
         boolean noPagesOrSlot = noSource && calls.page[mm] == 0 && noSlot;
-        // NO_PFN is negative.
         boolean holdsPage = calls.page[mm] >= 0;
         return switch (calls.kind(mm)) {
             case NONE -> noVa && noLast && noReason && noChild && noFlag && noPagesOrSlot;

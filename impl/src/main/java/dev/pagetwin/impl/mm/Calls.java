@@ -9,21 +9,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * Remembers the system call or page fault that is in progress in each address space. Both are named <em>calls</em>
- * here, and an address space has at most one. A call may take several <em>steps</em>, pieces of kernel code that run
- * without interruption. Between its steps, the call keeps its local variables here. {@code mm} is the number of an
- * address space, and addresses are page numbers.
- *
- * <p>For example, {@link #recordFork} records the child and the next PTE to copy. Each later step of the fork reads
- * them with {@link #child} and {@link #va}, copies that PTE, and records the address of the following PTE. After the
- * last PTE, it calls {@link #end} instead.
- *
- * <p>Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
- * union. So each kind has a section below, with the methods that write its fields and read them back.
- * Unused fields are 0, because the checker compares saved copies of the kernel's state (snapshots) byte by byte.
+ * The system call or page fault in progress in each address space, with the local variables that it keeps between its
+ * steps. Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
+ * union. Unused fields are 0, because the checker compares snapshots byte by byte.
  */
 public final class Calls {
-    /** The maximum number of attempts to reserve a tag storage block. */
     public static final int MAX_TRIES = 3;
 
     /**
@@ -45,7 +35,6 @@ public final class Calls {
     private static final @SlotNo int UNUSED_SLOT = Ids.slot(0);
     private static final @VpnNo int UNUSED_VPN = Ids.vpn(0);
 
-    /** The ordinal of the call's {@link CallKind}. */
     final byte[] kind;
 
     /** The next PTE, the start of the range, or the address of the fault. */
@@ -54,10 +43,8 @@ public final class Calls {
     /** The last PTE of the range. For mremap, the next PTE to move. */
     final @VpnNo int[] lastOrNext;
 
-    /** The ordinal of a zap's {@link ZapReason}. */
     final byte[] reason;
 
-    /** The address space that a fork creates. */
     final int[] child;
 
     /** A boolean of the call, except that an mprotect has 0, {@link #CLEARING_TAGS} or {@link #SAW_UNTAGGED}. */
@@ -69,19 +56,16 @@ public final class Calls {
     /** The page on which the call holds a reference. */
     final @PfnNo int[] page;
 
-    /** The swap slot of a swap-in. */
     final @SlotNo int[] slot;
 
-    /** The destination of an mremap. */
     final @VpnNo int[] to;
 
     /** The old length of an mremap, or the failed attempts to reserve a block. */
     final int[] lenOrTries;
 
-    /** The new length of an mremap. */
     final int[] size;
 
-    /** The number of forks in progress. It is usually 0, which lets {@link #beingForked} skip its search. */
+    /** Usually 0, which lets {@link #beingForked} skip its search. */
     private int forksInProgress;
 
     public Calls(Geometry geometry) {
@@ -102,7 +86,6 @@ public final class Calls {
 
     // ---- all kinds of call
 
-    /** The kind of the call in progress, or {@code NONE}. */
     public CallKind kind(int mm) {
         return CALL_KINDS[kind[mm]];
     }
@@ -126,12 +109,10 @@ public final class Calls {
         return page[mm];
     }
 
-    /** Ends the call in progress. */
     public void end(int mm) {
         begin(mm, CallKind.NONE, UNUSED_VPN);
     }
 
-    /** Replaces the call in progress with a call of this kind at the address {@code at}. Zeroes all other fields. */
     private void begin(int mm, CallKind callKind, @VpnNo int at) {
         if (is(mm, CallKind.FORKING)) {
             forksInProgress--;
@@ -159,27 +140,23 @@ public final class Calls {
 
     // ---- zap: munmap, exit or MADV_DONTNEED clears the PTEs of a range
 
-    /** Records a zap that has yet to clear the populated PTEs from {@code first} to {@code lastVa}. */
     public void recordZap(int mm, @VpnNo int first, @VpnNo int lastVa, ZapReason why) {
         begin(mm, CallKind.ZAPPING, first);
         lastOrNext[mm] = lastVa;
         reason[mm] = (byte) why.ordinal();
     }
 
-    /** Why a zap clears its range: for munmap, exit or {@code MADV_DONTNEED}. */
     public ZapReason reason(int mm) {
         return ZAP_REASONS[reason[mm]];
     }
 
     // ---- fork
 
-    /** Records a fork that has yet to copy the populated PTEs from {@code next} on to the child. */
     public void recordFork(int mm, int childMm, @VpnNo int next) {
         begin(mm, CallKind.FORKING, next);
         child[mm] = childMm;
     }
 
-    /** The address space that a fork creates. */
     public int child(int mm) {
         return child[mm];
     }
@@ -196,7 +173,6 @@ public final class Calls {
         flag[mm] = clearing ? CLEARING_TAGS : 0;
     }
 
-    /** Records that an mprotect has found its next page untagged. */
     public void setSawUntagged(int mm) {
         flag[mm] = SAW_UNTAGGED;
     }
@@ -236,12 +212,10 @@ public final class Calls {
         flag[mm] = toFlag(rollingBack);
     }
 
-    /** The next PTE that mremap moves, or {@link Ids#NO_VPN} while it unmaps the destination and truncated tail. */
     public @VpnNo int mremapNext(int mm) {
         return lastOrNext[mm];
     }
 
-    /** The destination of mremap. */
     public @VpnNo int mremapDestination(int mm) {
         return to[mm];
     }
@@ -256,7 +230,6 @@ public final class Calls {
         return size[mm];
     }
 
-    /** Whether mremap is rolling back. */
     public boolean rollingBack(int mm) {
         return is(mm, CallKind.MOVING) && flag[mm] != 0;
     }
@@ -264,8 +237,8 @@ public final class Calls {
     // ---- copy-on-write fault
 
     /**
-     * Records a copy-on-write (COW) fault that has copied a page and has yet to map the copy. The fault holds a
-     * reference on both pages.
+     * Records a COW fault that has copied a page and has yet to map the copy. The fault holds a reference on both
+     * pages.
      *
      * @param unshare whether the fault only makes the page exclusive ({@code FAULT_FLAG_UNSHARE}), without a write
      */
@@ -276,7 +249,6 @@ public final class Calls {
         flag[mm] = toFlag(unshare);
     }
 
-    /** The source page of a COW fault. */
     public @PfnNo int cowSource(int mm) {
         return sourceOrBlock[mm];
     }
@@ -289,8 +261,6 @@ public final class Calls {
     // ---- fault on a swap entry
 
     /**
-     * Records a fault on a swap entry.
-     *
      * @param held the page on which the fault has a reference, or {@link Ids#NO_PFN} if it has no page yet
      * @param bypass whether the page was read without adding it to the swap cache
      */
@@ -311,24 +281,17 @@ public final class Calls {
         page[mm] = held;
     }
 
-    /** The slot of a swap-in. */
     public @SlotNo int slot(int mm) {
         return slot[mm];
     }
 
-    /** Whether a swap-in bypassed the swap cache. */
     public boolean bypassedSwapCache(int mm) {
         return is(mm, CallKind.SWAPPING_IN) && flag[mm] != 0;
     }
 
     // ---- THP collapse
 
-    /**
-     * Records khugepaged collapsing the pages from {@code first} to {@code lastVa} into a transparent huge page (THP).
-     *
-     * @param folio the new huge folio
-     * @param copied whether the pages have been copied into that folio
-     */
+    /** Records khugepaged's collapse of the pages from {@code first} to {@code lastVa}. */
     public void recordCollapse(int mm, @VpnNo int first, @VpnNo int lastVa, @PfnNo int folio, boolean copied) {
         begin(mm, CallKind.COLLAPSING, first);
         lastOrNext[mm] = lastVa;
@@ -336,18 +299,13 @@ public final class Calls {
         flag[mm] = toFlag(copied);
     }
 
-    /** Whether a THP collapse has copied its source pages. */
     public boolean copied(int mm) {
         return is(mm, CallKind.COLLAPSING) && flag[mm] != 0;
     }
 
     // ---- ptrace write
 
-    /**
-     * Records a debugger's write to memory tags ({@code PTRACE_POKEMTETAGS}).
-     *
-     * @param held the page that is written, on which the call has a reference
-     */
+    /** Records a debugger's write to memory tags ({@code PTRACE_POKEMTETAGS}). */
     public void recordTagPoke(int mm, @PfnNo int held) {
         begin(mm, CallKind.POKING, UNUSED_VPN);
         page[mm] = held;
@@ -356,10 +314,8 @@ public final class Calls {
     // ---- fault that reserves tag storage
 
     /**
-     * Records a page fault that is reserving tag storage. On some machines, the memory for a page's tags, a <em>tag
-     * storage block</em>, holds ordinary data until it is needed. To reserve the block is to migrate that data away.
+     * Records a page fault that is reserving tag storage.
      *
-     * @param held the page that needs the storage, on which the fault has a reference
      * @param block the first PFN of the first block to reserve
      * @param allocating whether the fault has just allocated the folio, which is thus not mapped yet
      */
@@ -370,31 +326,23 @@ public final class Calls {
         flag[mm] = toFlag(allocating);
     }
 
-    /**
-     * Records the block that a tag storage reservation works on next, and how many attempts to reserve that block have
-     * failed.
-     */
     public void recordNextBlock(int mm, @PfnNo int block, int tries) {
         sourceOrBlock[mm] = block;
         lenOrTries[mm] = tries;
     }
 
-    /** Whether a tag storage reservation is for a new folio, which is not mapped yet. */
     public boolean allocating(int mm) {
         return is(mm, CallKind.RESERVING) && flag[mm] != 0;
     }
 
-    /** The first PFN of the tag storage block being reserved. */
     public @PfnNo int blockToReserve(int mm) {
         return sourceOrBlock[mm];
     }
 
-    /** The number of failed attempts to reserve the tag storage block. */
     public int failedAttempts(int mm) {
         return lenOrTries[mm];
     }
 
-    /** Whether any address space is reserving tag storage. */
     public boolean anyReserving() {
         for (int mm = 0; mm < kind.length; mm++) {
             if (is(mm, CallKind.RESERVING)) {
@@ -441,7 +389,6 @@ public final class Calls {
 
     // ---- self-check and snapshots
 
-    /** Describes an invalid field of the call, or returns an empty string. */
     public String malformed(int mm, Geometry geometry) {
         return CallSelfCheck.malformed(this, mm, geometry);
     }

@@ -6,11 +6,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Another CPU that loads from or stores to one page, while the kernel runs a <em>step</em>, a short operation such as
- * changing a PTE. Hardware then marks the page's PTE young or dirty.
- *
- * <p>There is no second thread. The step starts, and the mark is made just before the step's n-th read, or n-th write,
- * of that PTE. If the step ends sooner, the mark is made after it.
+ * Another CPU that loads from or stores to one page during a step. Hardware marks the PTE young or dirty just before
+ * the step's n-th read, or n-th write, of it, or after the step if that ends sooner.
  */
 final class LoadOrStoreCpu extends OtherCpu {
     private final RacingAccess access;
@@ -57,7 +54,6 @@ final class LoadOrStoreCpu extends OtherCpu {
         pmdMapped |= writtenMm == mm && writtenVa == va;
     }
 
-    /** Makes the PTE young or dirty, as hardware does for the access, and tells the checker's listener. */
     @Override
     void runSecond() {
         int index = tables.index(mm, va);

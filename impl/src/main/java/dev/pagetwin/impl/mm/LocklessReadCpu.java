@@ -6,20 +6,17 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Another CPU that reads one PTE without a lock, as GUP-fast does, while the kernel runs a <em>step</em>, a short
- * operation such as changing a PTE. On arm64, the PTE may be in a <em>contpte block</em>, an aligned group of PTEs that
- * share a TLB entry. The reader then reads the whole block to gather its young and dirty bits, and starts again if the
- * block changes meanwhile.
+ * Another CPU that reads one PTE without a lock during a step, as GUP-fast does. In a contpte block, the reader gathers
+ * the young and dirty bits of all PTEs, and starts again if the block changes meanwhile.
  *
- * <p>There is no second thread. One of the two interrupts the other, or runs after it if the other ends too soon:
+ * <p>Either the reader or the step interrupts the other, or runs after it if the other ends too soon:
  *
  * <ul>
  *   <li>With {@code countsWrites}, the step starts first. The reader runs before the step's n-th write to the block.
  *   <li>Otherwise the reader starts first. The step runs before the reader's n-th read of any PTE.
  * </ul>
  *
- * <p>The checker's <em>listener</em> is told what the reader returns, and each value that the block's PTEs hold during
- * the race. From these values it judges the reader's result.
+ * <p>The listener judges the reader's result from the values that the block's PTEs hold during the race.
  */
 final class LocklessReadCpu extends OtherCpu {
     /**
@@ -28,16 +25,13 @@ final class LocklessReadCpu extends OtherCpu {
      */
     private static final int READER_ATTEMPTS = 4;
 
-    /** The number of PTEs in a contpte block, a power of two. */
     private final int contPtes;
 
     /** How many more PTEs a reader that has interrupted the step may read; 0 if no such reader is running. */
     private int readerBudget;
 
-    /** The step that is being raced, which returns its result code. */
     private LongSupplier step = () -> 0;
 
-    /** The step's result code, once the step has run. */
     private long result;
 
     LocklessReadCpu(PageTables tables, int mm, @VpnNo int va, boolean countsWrites, int number) {
@@ -68,7 +62,6 @@ final class LocklessReadCpu extends OtherCpu {
 
     @Override
     void beforeRead(int readMm, int readVa) {
-        // Cut off a reader that has used up its budget of reads.
         if (readerBudget > 0) {
             readerBudget--;
             if (readerBudget == 0) {
@@ -85,7 +78,6 @@ final class LocklessReadCpu extends OtherCpu {
         // Two addresses of one block differ only in their low bits, so their XOR is less than the block size.
         boolean inSameBlock = (writtenVa ^ va) < contPtes;
         if (writtenMm == mm && inSameBlock) {
-            // Report the value that is about to be overwritten.
             reportPte(writtenVa);
             if (countsWrites) {
                 countDown();
@@ -102,7 +94,6 @@ final class LocklessReadCpu extends OtherCpu {
         }
     }
 
-    /** Runs the lockless reader while the step is suspended, and cuts it off if it spins. */
     private void readWithBudget() {
         // An attempt reads the PTE and its block. The factor 2 is a margin.
         readerBudget = READER_ATTEMPTS * 2 * (contPtes + 1);
@@ -122,9 +113,7 @@ final class LocklessReadCpu extends OtherCpu {
         }
     }
 
-    /** Tells the listener the value of each PTE in the contpte block. */
     private void reportBlock() {
-        // Round down to the start of the block.
         int blockStart = va & ~(contPtes - 1);
         int blockEnd = Math.min(tables.vas(), blockStart + contPtes);
         for (int i = blockStart; i < blockEnd; i++) {

@@ -5,17 +5,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Simulates a race between the kernel and another CPU, without a second thread. The kernel runs one <em>step</em>, a
- * short operation such as changing a PTE. The other CPU makes one access to one page: a load or store
- * ({@link LoadOrStoreCpu}), or a lockless read of the PTE ({@link LocklessReadCpu}).
+ * Simulates a race between one step and one access of another CPU, without a second thread.
  *
- * <p>One of the two starts first, and the other interrupts it and runs to its end. The primitives of
- * {@link RawPageTables} call this class before they read or write a PTE. The subclass counts the reads or the writes,
- * and the interruption comes just before the n-th. If the first ends sooner, the second simply runs after it.
- *
- * <p>For example, take a store that comes before write number 1. Hardware then dirties the PTE just before the step
- * first writes it. A step that has read the PTE earlier, and now stores a value computed from that read, loses the
- * dirty bit.
+ * <p>One of the two starts first, and the other interrupts it and runs to its end. {@link RawPageTables} calls this
+ * class before it reads or writes a PTE. The subclass counts the reads or the writes, and the interruption comes just
+ * before the n-th. If the first ends sooner, the second simply runs after it.
  */
 public abstract class OtherCpu {
     /**
@@ -35,11 +29,9 @@ public abstract class OtherCpu {
 
     final PageTables tables;
 
-    // The page that the other CPU accesses: its address space, and its virtual page number.
     final int mm;
     final @VpnNo int va;
 
-    /** Whether the interruption comes before a write of a PTE. Otherwise it comes before a read. */
     final boolean countsWrites;
 
     /** The reads or writes that are left until the interruption; 0 once it has come. */
@@ -53,12 +45,7 @@ public abstract class OtherCpu {
         this.countdown = number;
     }
 
-    /**
-     * Creates a CPU that makes this access to the virtual page {@code va} of the address space {@code mm}.
-     *
-     * @param beforeWrite whether the interruption comes before a write of a PTE, as opposed to a read
-     * @param number the number of that read or write, from 1
-     */
+    /** @param number the number of that read or write, from 1 */
     public static OtherCpu of(
             PageTables tables, RacingAccess access, int mm, @VpnNo int va, boolean beforeWrite, int number) {
         return access == RacingAccess.GUP
@@ -66,7 +53,7 @@ public abstract class OtherCpu {
                 : new LoadOrStoreCpu(tables, access, mm, va, beforeWrite, number);
     }
 
-    /** Runs the step and the access, and returns the step's result code. Call it once. */
+    /** Call it once. Returns the step's result code. */
     public abstract long raceWith(LongSupplier racingStep);
 
     /**
@@ -85,7 +72,6 @@ public abstract class OtherCpu {
         return access == RacingAccess.STORE ? PteCodec.hardwareDirty(pte) : PteCodec.mkYoung(pte);
     }
 
-    /** Called before {@link RawPageTables#readRaw} reads a PTE. */
     abstract void beforeRead(int readMm, int readVa);
 
     /** Called before {@link RawPageTables} writes or exchanges one PTE, even if a {@code cmpxchg} then fails. */
@@ -94,7 +80,6 @@ public abstract class OtherCpu {
     /** Called for each page that the write of a PMD covers, before that write. */
     void beforePmdWrite(int writtenMm, int writtenVa) {}
 
-    /** Counts one read or write. If it is the chosen one, the interruption happens now. */
     final void countDown() {
         if (countdown > 0) {
             countdown--;

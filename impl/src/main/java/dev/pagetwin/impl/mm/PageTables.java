@@ -6,29 +6,22 @@ import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Linux's generic PTE accessors, such as {@code ptep_get} and {@code set_pte_at}, for the page tables of all address
- * spaces. Core mm calls them, and an architecture may override them. The superclass stores the PTEs, and has the
- * primitives that read, write or exchange one raw PTE, which it calls a <em>word</em>.
+ * Linux's generic PTE accessors, such as {@code ptep_get} and {@code set_pte_at}, which an architecture may override.
  *
- * <p>A PTE is addressed by the number of its address space, {@code mm}, and of its virtual page, {@code va}. An
- * accessor whose name ends in {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes}
- * functions. In Linux, the caller of an accessor usually flushes the TLB. Here, the accessor does that itself. The
- * model has no TLB, so it only reports the flush to the checker.
+ * <p>An accessor whose name ends in {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes}
+ * functions. In Linux, the caller of an accessor usually flushes the TLB. Here the accessor does that itself, by
+ * reporting the flush to the checker.
  *
- * <p>The subclasses implement arm64's <em>contpte</em>. They <em>fold</em> an aligned block of PTEs that map
- * consecutive pages into one TLB entry, by setting {@code PTE_CONT} in each. This class never folds.
+ * <p>The subclasses implement arm64's contpte.
  */
 public class PageTables extends RawPageTables {
-    /** Flag for {@link #clearYoungDirtyAll}: clear the young bit. */
     public static final int YOUNG = 1;
 
-    /** Flag for {@link #clearYoungDirtyAll}: clear the dirty bit. */
     public static final int DIRTY = 1 << 1;
 
     /** {@code CONT_PTES}: the number of PTEs in a contpte block. */
     private final int contPtes;
 
-    /** The CPU's features, such as whether it sets the young and dirty bits itself. */
     private Cpu cpu = Cpu.DEFAULT;
 
     /** @throws IllegalArgumentException if the PTEs of all address spaces do not fit in one array */
@@ -37,7 +30,6 @@ public class PageTables extends RawPageTables {
         contPtes = geometry.cont();
     }
 
-    /** {@code CONT_PTES}: the number of PTEs in a contpte block. */
     protected final int ptesPerContBlock() {
         return contPtes;
     }
@@ -71,9 +63,8 @@ public class PageTables extends RawPageTables {
     }
 
     /**
-     * Prepares for writing the PTE {@code next}. Arm's break-before-make rule forbids replacing a valid PTE directly by
-     * a valid PTE for another page. In that case, this method clears the old PTE and flushes it from the TLB ({@code
-     * ptep_clear_flush}).
+     * Arm's break-before-make forbids replacing a valid PTE directly by a valid PTE for another page. So the old PTE is
+     * first cleared and flushed ({@code ptep_clear_flush}).
      */
     protected final void breakBeforeMake(int mm, int va, long next) {
         long oldValue = readRaw(mm, va);
@@ -87,7 +78,6 @@ public class PageTables extends RawPageTables {
     /** {@code set_ptes}: maps two or more consecutive pages at empty PTEs. */
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         for (int i = 0; i < count; i++) {
-            // advance() adds i to the PFN in the PTE.
             write(mm, va + i, PteCodec.advance(pte, i));
         }
     }
@@ -105,7 +95,6 @@ public class PageTables extends RawPageTables {
         long pte = PteCodec.withoutCont(exchange(mm, va, PteCodec.NONE));
         for (int i = va + 1; i < va + count; i++) {
             long clearedPte = exchange(mm, i, PteCodec.NONE);
-            // withFlagsOf() adds the young and dirty bits of its second argument to the first.
             pte = PteCodec.withFlagsOf(pte, clearedPte);
         }
         reportFlush(mm, va, count);
@@ -165,18 +154,16 @@ public class PageTables extends RawPageTables {
         reportFlush(mm, va, count);
     }
 
-    /** Clears flags in one PTE with a {@code cmpxchg} loop. */
     protected void clearFlags(int mm, int va, int flags) {
         update(mm, va, oldValue -> withFlagsCleared(oldValue, flags));
     }
 
-    /** The PTE with {@code flags} cleared. */
     protected final long withFlagsCleared(long word, int flags) {
         long pte = hasFlag(flags, DIRTY) ? PteCodec.clean(word) : word;
         return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
 
-    /** Whether {@code flags} includes {@code flag}. A planted bug overrides this method. */
+    /** A seeded bug overrides this method. */
     protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
     }
@@ -226,7 +213,6 @@ public class PageTables extends RawPageTables {
         return 1;
     }
 
-    /** Describes a malformed PTE in the address space, or returns an empty string. */
     public String malformed(int mm) {
         for (int va = 0; va < vas(); va++) {
             long word = words[at(mm, va)];

@@ -8,23 +8,18 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * The pages that processes have pinned with {@code pin_user_pages}. A pin is recorded under the address through which
- * it was taken: the number of an address space, {@code mm}, and a virtual page in it, {@code va}. Each address has at
- * most one pin. The page stays pinned even if the process unmaps that address.
+ * it was taken. Each address has at most one pin. The page stays pinned even if the process unmaps that address.
  */
 public final class PinTable {
-    /** A bit of {@link #flags}: the pin was taken for writing. */
     private static final int PIN_WRITE = 1;
 
     /** A bit of {@link #flags}: the page is anonymous, and was neither unmapped nor moved since it was pinned. */
     private static final int PIN_STILL_MAPPED = 1 << 1;
 
-    /** The number of virtual pages in each address space. */
     private final int pagesPerMm;
 
-    /** The page that was pinned at each address. */
     private final SparseIntArray pages;
 
-    /** {@link #PIN_WRITE} and {@link #PIN_STILL_MAPPED} for each address. */
     private final SparseIntArray flags;
 
     PinTable(int mmCount, int pagesPerMm) {
@@ -33,12 +28,10 @@ public final class PinTable {
         flags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0);
     }
 
-    /** The page that was pinned at this address, or {@link Ids#NO_PFN}. */
     public @PfnNo int page(int mm, @VpnNo int va) {
         return Ids.pfn(pages.get(index(mm, va)));
     }
 
-    /** Whether no page is pinned. */
     public boolean isEmpty() {
         return pages.isAllDefault() && flags.isAllDefault();
     }
@@ -53,7 +46,6 @@ public final class PinTable {
         return (flags.get(index(mm, va)) & PIN_STILL_MAPPED) != 0;
     }
 
-    /** Records a new pin, with {@code FOLL_WRITE} if {@code write}. */
     public void add(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
         pages.set(index(mm, va), pfn);
         flags.set(index(mm, va), PIN_STILL_MAPPED | (write ? PIN_WRITE : 0));
@@ -65,13 +57,11 @@ public final class PinTable {
         flags.set(index, flags.get(index) & ~PIN_STILL_MAPPED);
     }
 
-    /** Forgets the pin at this address. */
     public void remove(int mm, @VpnNo int va) {
         pages.set(index(mm, va), Ids.NO_PFN);
         flags.set(index(mm, va), 0);
     }
 
-    /** Forgets all pins of an address space. */
     void removeAll(int mm) {
         pages.clear(mm * pagesPerMm, pagesPerMm);
         flags.clear(mm * pagesPerMm, pagesPerMm);

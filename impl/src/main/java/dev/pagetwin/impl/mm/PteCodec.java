@@ -78,7 +78,7 @@ public final class PteCodec {
     /** The dirty bit modifier: the PTE is writable, and a first write clears {@link #RDONLY}. */
     private static final long DBM = 1L << 51;
 
-    /** The PTE is part of a <em>contpte block</em>, an aligned group of PTEs that share one TLB entry. */
+    /** The PTE is part of a contpte block. */
     private static final long CONT = 1L << 52;
 
     /** PXN and UXN: execute-never. */
@@ -96,7 +96,6 @@ public final class PteCodec {
     /** A software bit: the PTE is PROT_NONE until memory is reserved for the page's tags. */
     private static final long FAULT_ON_ACCESS = 1L << 60;
 
-    /** The bits that every new present PTE has. */
     private static final long EVERY_PRESENT = PAGE | INNER_SHAREABLE | ACCESS_FLAG | NOT_GLOBAL | NO_EXEC;
 
     /** All bits that a present PTE may have. {@link #SPECIAL} is left out, since only the zero page has it. */
@@ -226,7 +225,7 @@ public final class PteCodec {
         return isWritable(pte) ? Prot.RW : Prot.RO;
     }
 
-    /** Whether software allows writes. The PTE may still have RDONLY, because it is clean. */
+    /** Whether software allows writes. A clean PTE may still have RDONLY. */
     private static boolean isWritable(long pte) {
         return (pte & DBM) != 0;
     }
@@ -331,7 +330,7 @@ public final class PteCodec {
         return withDirty | (other & ACCESS_FLAG);
     }
 
-    /** Gives {@code youngPte} the access flag of {@code other}. {@code youngPte} must be young. */
+    /** {@code youngPte} must be young. */
     private static long withAccessFlagOf(long youngPte, long other) {
         return isYoung(other) ? youngPte : mkOld(youngPte);
     }

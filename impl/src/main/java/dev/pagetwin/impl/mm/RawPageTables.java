@@ -10,20 +10,15 @@ import java.util.function.LongUnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Stores the page tables of all address spaces as one flat array, and reads and writes single PTEs in it. The subclass
- * {@link PageTables} builds Linux's PTE accessors on these primitives.
+ * The page tables of all address spaces as one flat array, with the primitives that read and write one PTE.
  *
- * <p>A <em>word</em> is a raw 64-bit PTE, in the format of {@link PteCodec}. It is addressed by the number of its
- * address space, {@code mm}, and of its virtual page, {@code va}. For example, with 8 pages in each address space, the
- * PTE of {@code mm} 1 and {@code va} 3 is {@code words[11]}. Each write also updates two search aids: {@link #counts}
- * lets a scan skip empty ranges, and {@link #lowestPfn} and {@link #highestPfn} let an rmap walk skip address spaces.
+ * <p>A word is a raw 64-bit PTE, in the format of {@link PteCodec}.
  *
- * <p>The checker can attach two things. A <em>listener</em> hears of the primitives' writes and of TLB flushes, and
- * tests that the architecture's rules are obeyed. The model has no TLB, so a flush is only such a report. An
- * {@link OtherCpu} tests races: it may act just before a primitive reads or writes a PTE.
+ * <p>The model has no TLB, so a flush is only a report to the listener. An {@link OtherCpu} may act just before a
+ * primitive reads or writes a PTE.
  */
 public abstract class RawPageTables {
-    /** The size of a <em>counting block</em>: so many consecutive PTEs share one set of counters in {@link #counts}. */
+    /** The number of consecutive PTEs that share one set of counters in {@link #counts}. */
     public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
@@ -33,32 +28,24 @@ public abstract class RawPageTables {
     private static final int EMPTY_LOWEST_PFN = Integer.MAX_VALUE;
     private static final int EMPTY_HIGHEST_PFN = -1;
 
-    /** The number of virtual pages in each address space. */
     private final int vas;
 
-    /** The raw PTEs of all address spaces. */
     final long[] words;
 
-    /**
-     * For each counting block, the number of its PTEs of each <em>kind</em>: mapped, swap entry or migration entry. A
-     * search for one kind can thus skip the blocks that have no such PTE.
-     */
     private final PteCounts counts;
 
     /**
-     * The <em>PFN bounds</em>: for each address space, a lower and an upper bound on the PFNs that its PTEs refer to.
-     * An rmap walk skips an address space if the page lies outside the bounds. Every PTE write widens them as needed.
+     * For each address space, bounds on the PFNs that its PTEs refer to. An rmap walk skips an address space if the
+     * page lies outside them.
      */
     private final int[] lowestPfn;
 
     private final int[] highestPfn;
 
-    /** How often a valid, young PTE has been overwritten while {@link #otherCpu} was set. */
     private int racedYoungWrites;
 
     private @Nullable HardwareListener listener;
 
-    /** The CPU that races with the kernel, or null. */
     @Nullable
     OtherCpu otherCpu;
 
@@ -83,22 +70,18 @@ public abstract class RawPageTables {
         return words;
     }
 
-    /** The index of a PTE in {@link #words}. */
     protected final int at(int mm, int va) {
         return mm * vas + va;
     }
 
-    /** The index of a PTE in {@link #words}: the public form of {@link #at}. */
     public final int index(int mm, @VpnNo int va) {
         return at(mm, va);
     }
 
-    /** The number of virtual pages per address space. */
     protected final int vas() {
         return vas;
     }
 
-    /** Sets the listener for page table writes and TLB flushes. */
     public final void setListener(@Nullable HardwareListener value) {
         listener = value;
     }
@@ -107,7 +90,6 @@ public abstract class RawPageTables {
         return listener;
     }
 
-    /** Whether another CPU races with the kernel. */
     public final boolean isRacing() {
         return otherCpu != null;
     }
@@ -155,7 +137,6 @@ public abstract class RawPageTables {
         } while (compareAndExchange(mm, va, oldValue, change.applyAsLong(oldValue)) != oldValue);
     }
 
-    /** Stores a PTE and tells the listener. Returns the old PTE. */
     private long storeAndReport(int mm, int va, long word) {
         long oldValue = storeUnreported(mm, va, word);
         if (otherCpu != null && PteCodec.isValid(oldValue) && PteCodec.isYoung(oldValue)) {
@@ -167,7 +148,6 @@ public abstract class RawPageTables {
         return oldValue;
     }
 
-    /** Stores a PTE without telling the listener, and updates the counters and PFN bounds. Returns the old PTE. */
     private long storeUnreported(int mm, int va, long word) {
         int index = mm * vas + va;
         long oldValue = words[index];
@@ -206,11 +186,9 @@ public abstract class RawPageTables {
         reportFlush(mm, va, pages);
     }
 
-    /** Clears all page tables of an address space. */
     public final void remove(int mm) {
         lowestPfn[mm] = EMPTY_LOWEST_PFN;
         highestPfn[mm] = EMPTY_HIGHEST_PFN;
-        // Jump from one non-empty PTE to the next.
         int last = at(mm, vas - 1);
         int index = firstOfKinds(at(mm, 0), last, PteCounts.NON_EMPTY_MASK);
         while (index <= last) {
@@ -222,14 +200,12 @@ public abstract class RawPageTables {
 
     // ---- TLB flushes
 
-    /** Reports a flush of the TLB of this CPU only, for {@code count} pages. */
     protected final void reportLocalFlush(int mm, int va, int count) {
         if (listener != null) {
             listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
         }
     }
 
-    /** Reports a completed TLB flush of {@code count} pages, on all CPUs and devices. */
     protected final void reportFlush(int mm, int va, int count) {
         reportFlush(mm, va, count, /* devices= */ true);
     }
@@ -248,7 +224,6 @@ public abstract class RawPageTables {
         return pfn >= lowestPfn[mm] && pfn <= highestPfn[mm];
     }
 
-    /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
     public final void widenPfnBounds(int mm, @PfnNo int first, int count) {
         if (count > 0) {
             lowestPfn[mm] = Math.min(lowestPfn[mm], first);
@@ -256,13 +231,11 @@ public abstract class RawPageTables {
         }
     }
 
-    /** Widens the address space's PFN bounds to include the bounds of the address space {@code other}. */
     public final void inheritPfnBounds(int mm, int other) {
         lowestPfn[mm] = Math.min(lowestPfn[mm], lowestPfn[other]);
         highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
     }
 
-    /** Widens the address space's PFN bounds to include the page that the PTE refers to, if any. */
     private void widenPfnBounds(int mm, long word) {
         int pfn = pfnOf(word);
         if (pfn >= 0) {
@@ -281,17 +254,10 @@ public abstract class RawPageTables {
 
     // ---- PTEs of a kind
 
-    /**
-     * Searches {@link #words} from the index {@code from} to the index {@code last} for a PTE of a wanted kind. Returns
-     * its index, or {@code last + 1} if there is none.
-     *
-     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#NON_EMPTY_MASK} means any
-     *     non-empty PTE
-     */
+    /** Returns the index of the first PTE of a wanted kind, or {@code last + 1} if there is none. */
     final int firstOfKinds(int from, int last, int kinds) {
         int index = counts.skipEmptyBlocks(from, last, kinds);
         while (index <= last) {
-            // Setting the low bits rounds up to the last index of the counting block.
             int lastOfBlock = index | (BLOCK - 1);
             int end = Math.min(last, lastOfBlock);
             for (; index <= end; index++) {
@@ -329,7 +295,6 @@ public abstract class RawPageTables {
         Arrays.fill(highestPfn, Integer.MAX_VALUE);
     }
 
-    /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */
     public final String miscounted() {
         for (int index = 0; index < words.length; index++) {
             int pfn = pfnOf(words[index]);

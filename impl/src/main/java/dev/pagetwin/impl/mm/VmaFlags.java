@@ -5,10 +5,9 @@ import dev.pagetwin.spec.id.Prot;
 
 /**
  * Packs the attributes of a VMA ({@code vm_flags}) into one byte. The model has no VMA objects: it stores such a byte
- * for each virtual page. A method that changes flags returns the new byte.
+ * for each virtual page.
  */
 public final class VmaFlags {
-    /** The flags of a page that lies in no VMA. */
     public static final byte NONE = 0;
 
     /** Bit 0 is set in every VMA, so that the flags of a VMA never equal {@link #NONE}. */
@@ -28,12 +27,10 @@ public final class VmaFlags {
 
     private VmaFlags() {}
 
-    /** The flags of a private VMA. */
     public static byte of(Prot prot, boolean mte) {
         return (byte) (MAPPED | (prot.ordinal() << PROT_SHIFT) | (mte ? MTE : 0));
     }
 
-    /** The flags of a shared shmem VMA. */
     public static byte shared(Prot prot, boolean mte) {
         return (byte) (of(prot, mte) | SHARED);
     }
@@ -43,17 +40,14 @@ public final class VmaFlags {
         return (byte) (of(prot, mte) | (flags & (SHARED | LOCKED | DONTCOPY | WIPEONFORK)));
     }
 
-    /** Sets or clears {@code VM_LOCKED}. */
     public static byte locked(byte flags, boolean value) {
         return (byte) (value ? flags | LOCKED : flags & ~LOCKED);
     }
 
-    /** Whether {@code VM_LOCKED} is set. */
     public static boolean locked(byte flags) {
         return (flags & LOCKED) != 0;
     }
 
-    /** Applies fork-related {@code madvise} advice. */
     public static byte advised(byte flags, ForkAdvice advice) {
         return (byte)
                 switch (advice) {
@@ -86,7 +80,6 @@ public final class VmaFlags {
         return PROTS[(flags >> PROT_SHIFT) & PROT_MASK];
     }
 
-    /** Whether {@code VM_SHARED} is set. */
     public static boolean shared(byte flags) {
         return (flags & SHARED) != 0;
     }

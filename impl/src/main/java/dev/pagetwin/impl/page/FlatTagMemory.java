@@ -6,12 +6,10 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.Arrays;
 import java.util.Objects;
 
-/** The memory tags of a small machine, all in one array. Each granule, or part of a page, has a 4-bit tag. */
+/** The tags of a small machine, all in one array. */
 final class FlatTagMemory extends TagMemory {
-    /** The number of granules in a page. */
     private final int granules;
 
-    /** The size of one page's tags when they are packed, two to a byte. */
     private final int tagBytes;
 
     /** The packed tags of frame 0, then those of frame 1, and so on. */

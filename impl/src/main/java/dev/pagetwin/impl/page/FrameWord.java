@@ -1,17 +1,13 @@
 package dev.pagetwin.impl.page;
 
 /**
- * Tests and updates a <em>word</em>: a {@code struct page} packed into one long. A word holds the flags below and the
- * fields that {@link FrameWords} defines, such as the folio's order, its swap cache slot, and two <em>counts</em> of 8
- * bits each, the refcount and the mapcount.
+ * Tests and updates a word of {@link FrameWords}: a {@code struct page} packed into one long.
  *
- * <p>These methods serve the fast loops that run a system call over many pages, so they handle several fields at once.
- * For example, {@code (word & (ORDER | COUNTS)) == ONE_OF_EACH_COUNT} tests that the order is 0 and both counts are 1.
- * A test accepts only the common case. If it fails, the caller handles the page with the slower methods of
- * {@link Frames}. An update returns the new word.
+ * <p>These methods serve the fast loops, so they handle several fields at once. A test accepts only the common case. If
+ * it fails, the caller handles the page with the slower methods of {@link Frames}.
  */
 public final class FrameWord {
-    // The flags. Most stand for the Linux page flag of the same name.
+    // Most flags stand for the Linux page flag of the same name.
     static final int ALLOCATED = 1;
 
     /** The folio is the source of a migration, and the destination has already replaced it. */
@@ -43,16 +39,13 @@ public final class FrameWord {
     /** All bits of the refcount but the lowest. One of them is set exactly if the refcount is 2 or more. */
     private static final long SEVERAL_REFERENCES = 0xfeL << FrameWords.REFCOUNT_SHIFT;
 
-    /** The same for the mapcount. */
     private static final long SEVERAL_MAPPINGS = 0xfeL << FrameWords.MAPCOUNT_SHIFT;
 
     /** The top bit of each count. If both bits are clear, the counts are below 128, and adding 1 cannot overflow. */
     private static final long COUNT_TOP_BITS = 0x80L << FrameWords.REFCOUNT_SHIFT | 0x80L << FrameWords.MAPCOUNT_SHIFT;
 
-    /** The fields that are all 0 for an order-0 page outside the swap cache. */
     private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
 
-    /** The fields that {@link #isEasyToSwapOut} tests: both counts must be 1, and the other fields 0. */
     private static final long PRIVATE_MASK =
             LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
@@ -87,7 +80,6 @@ public final class FrameWord {
         return (word & (mustBeSet | mustBeClear)) == mustBeSet;
     }
 
-    /** Adds a reference and a mapping, and clears {@code PageAnonExclusive}. */
     public static long afterSharing(long word) {
         return (word & ~(long) ANON_EXCLUSIVE) + ONE_OF_EACH_COUNT;
     }
@@ -96,7 +88,6 @@ public final class FrameWord {
 
     /** Whether the page is order-0, outside the swap cache, and referenced only by one PTE. */
     public static boolean isMappedOnce(long word) {
-        // The order and slot fields must be 0, and both counts must be 1.
         return (word & (LARGE_OR_CACHED | FrameWords.COUNTS)) == ONE_OF_EACH_COUNT;
     }
 
@@ -107,7 +98,6 @@ public final class FrameWord {
                 && (word & SEVERAL_MAPPINGS) != 0;
     }
 
-    /** Drops a reference and a mapping of a shared anonymous page. */
     public static long afterUnmapping(long word) {
         return word - ONE_OF_EACH_COUNT;
     }
@@ -120,28 +110,21 @@ public final class FrameWord {
         return flags | ONE_OF_EACH_COUNT | (long) data << FrameWords.DATA_SHIFT;
     }
 
-    /** Sets {@code PG_mte_tagged} and {@code PG_mte_lock}. */
     public static long withTagFlags(long word) {
         return word | MTE_BITS;
     }
 
-    /** Whether {@code PG_mte_tagged} is set. */
     public static boolean isTagged(long word) {
         return (word & MTE_TAGGED) != 0;
     }
 
-    /** Whether the frame is free. */
     public static boolean isFree(long word) {
         return (word & ALLOCATED) == 0;
     }
 
     // ---- swap-out
 
-    /**
-     * Whether the page is a simple case for swap-out. As for {@link #isMappedOnce}, it has order 0, is outside the swap
-     * cache, and is referenced only by one PTE. In addition, it is not locked, lazyfree, under writeback or migrated
-     * away.
-     */
+    /** Like {@link #isMappedOnce}, and the page is not locked, lazyfree, under writeback or migrated away. */
     public static boolean isEasyToSwapOut(long word) {
         return (word & PRIVATE_MASK) == ONE_OF_EACH_COUNT;
     }
@@ -151,7 +134,6 @@ public final class FrameWord {
         return (word & ANON_EXCLUSIVE) != 0;
     }
 
-    /** The page's data. */
     public static int data(long word) {
         return (int) ((word & FrameWords.DATA) >>> FrameWords.DATA_SHIFT);
     }

@@ -1,12 +1,11 @@
 package dev.pagetwin.impl.page;
 
-import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
- * Stores the {@code struct page} of every page frame. Each is packed into one long, its <em>word</em>, so that an
- * access costs at most one cache miss.
+ * Stores the {@code struct page} of every page frame. Each is packed into one long, its word, so that an access costs
+ * at most one cache miss.
  *
  * <table>
  *   <caption>Bit layout</caption>
@@ -21,27 +20,20 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
  *
- * <p>For example, the word 0x10150081 is an order-0 page that one PTE maps: mapcount 1, refcount 1, data 5, and the
- * flags 0x81, allocated and exclusive. {@link Frames} is the interface to these words for the rest of the kernel.
- *
- * <p>A count that does not fit in its 8 bits is kept in an <em>overflow map</em> from PFN to count. Only this class
- * updates these maps. The word of a frame that was never used is 0.
+ * <p>A count that does not fit in its 8 bits is kept in an overflow map, which only this class updates. The word of a
+ * frame that was never used is 0.
  */
 final class FrameWords {
     /** The highest slot that fits in the field. */
     static final int LAST_SLOT = (1 << 28) - 2;
 
-    /**
-     * The position of {@code _refcount}. The methods for counts take an argument {@code countShift}: this constant
-     * selects the refcount, and {@link #MAPCOUNT_SHIFT} selects the mapcount.
-     */
+    /** The methods for counts take this constant or {@link #MAPCOUNT_SHIFT} as {@code countShift}. */
     static final int REFCOUNT_SHIFT = 20;
 
     static final int MAPCOUNT_SHIFT = 28;
     static final long ONE_REFERENCE = 1L << REFCOUNT_SHIFT;
     static final long ONE_MAPPING = 1L << MAPCOUNT_SHIFT;
 
-    // The masks and positions of the fields in the table above.
     static final long FLAGS = 0xff;
     static final int ORDER_SHIFT = 8;
     static final long ORDER = 0xfL << ORDER_SHIFT;
@@ -68,7 +60,6 @@ final class FrameWords {
 
     private final IntIntHashMap overflowedMapcounts = new IntIntHashMap();
 
-    /** The number of frames in large folios. */
     private int largeFrames;
 
     FrameWords(int frameCount) {
@@ -88,7 +79,6 @@ final class FrameWords {
         words[pfn] = (words[pfn] & ~ORDER) | ((long) value << ORDER_SHIFT);
     }
 
-    /** Whether every frame has order 0. */
     boolean noneLarge() {
         return largeFrames == 0;
     }
@@ -109,7 +99,6 @@ final class FrameWords {
         words[pfn] = (words[pfn] & ~DATA) | (((long) value << DATA_SHIFT) & DATA);
     }
 
-    /** The slot, or {@link Ids#NO_SLOT}. */
     int slot(int pfn) {
         // The field holds the slot plus 1, so an empty field gives -1, which is NO_SLOT.
         return (int) (words[pfn] >>> SLOT_SHIFT) - 1;
@@ -133,7 +122,6 @@ final class FrameWords {
         return countShift == REFCOUNT_SHIFT ? overflowedRefcounts : overflowedMapcounts;
     }
 
-    /** The raw field of a count in a word: the count itself, or {@link #OVERFLOWED}. */
     private static int countField(long word, int countShift) {
         return (int) (word >>> countShift) & OVERFLOWED;
     }
@@ -156,13 +144,11 @@ final class FrameWords {
         }
     }
 
-    /** Adds to a count and returns the new value. */
     int addToCount(int pfn, int countShift, int delta) {
         int field = countField(words[pfn], countShift);
         int sum = field + delta;
         boolean sumFitsInField = sum >= 0 && sum < OVERFLOWED;
         if (field == OVERFLOWED || !sumFitsInField) {
-            // The old or the new count does not fit in the field, so go through the overflow map.
             sum = count(pfn, countShift) + delta;
             setCount(pfn, countShift, sum);
         } else {

@@ -13,16 +13,13 @@ import dev.pagetwin.spec.id.TagState;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The physical memory of the simulated kernel: all page frames, each with its {@code struct page}, its data and its
- * memory tags. One value, 0 to 15, stands for the whole data of a page. A page is divided into <em>granules</em>, and
- * each granule has a 4-bit tag. In an array named {@code packed}, tags are stored two to a byte. Freeing a frame zeroes
- * its data but, as on hardware, leaves stale tags. Only the flag {@code PG_mte_tagged} says whether the tags are valid.
+ * The physical memory: all page frames, each with its {@code struct page}, its data and its tags. One value, 0 to 15,
+ * stands for the whole data of a page. In an array named {@code packed}, tags are stored two to a byte. Freeing a frame
+ * zeroes its data but, as on hardware, leaves stale tags. Only the flag {@code PG_mte_tagged} says whether the tags are
+ * valid.
  *
- * <p>A folio is 2^order aligned frames. The first frame, the head page, holds the folio's refcount, lock, dirty flag,
- * swap cache slot and migration destination. The accessors for these fields accept any page of the folio. Mapcounts,
- * data and tags are per page.
- *
- * <p>Each {@code struct page} is packed into one long, called a <em>word</em>.
+ * <p>The head page holds the folio's refcount, lock, dirty flag, swap cache slot and migration destination. The
+ * accessors for these fields accept any page of the folio. Mapcounts, data and tags are per page.
  *
  * <p>For example, an order-2 folio in the frames 4 to 7, in the swap cache at slot 8, with two pages mapped:
  *
@@ -37,19 +34,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Frames {
     private static final FolioLock[] LOCKS = FolioLock.values();
 
-    /**
-     * The packed {@code struct page} of each frame, with accessors for its fields. {@link FrameWords} stores all the
-     * words, whereas {@link FrameWord} has only constants and static helpers for a single word.
-     */
     private final FrameWords structPages;
 
-    /** The array inside {@link #structPages}, indexed by PFN, for changes to several fields at once. */
     private final long[] words;
 
-    /** For each head page, the number of pins on its folio. */
     private final SparseIntArray pincount;
 
-    /** For the head page of a folio under migration, the head page of its destination. */
     private final SparseIntArray migrationTo;
 
     private final TagMemory tags;
@@ -62,16 +52,11 @@ public final class Frames {
 
     private final TagStorageFrames tagStorage;
 
-    /** The checker's observer, which is told of allocations and tag writes and checks their order. May be null. */
     private @Nullable HardwareListener listener;
 
     private @Nullable FreeListener freeListener;
 
-    /**
-     * Creates the frames, all free, for a machine with the sizes in {@code geometry}.
-     *
-     * @throws IllegalArgumentException if the machine's highest swap slot does not fit in a word's slot field
-     */
+    /** @throws IllegalArgumentException if the machine's highest swap slot does not fit in a word's slot field */
     public Frames(Geometry geometry) {
         int frameCount = geometry.frames();
         structPages = new FrameWords(frameCount);
@@ -113,7 +98,6 @@ public final class Frames {
         if (listener != null) {
             listener.allocated(pfn);
         }
-        // Clear the data and both counts, and keep everything else.
         structPages.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
         words[pfn] |= FrameWord.ALLOCATED | FrameWords.ONE_REFERENCE;
         setData(pfn, 0);
@@ -132,8 +116,7 @@ public final class Frames {
     /**
      * Splits the folio with the head page {@code pfn} into folios of this order. Each new folio gets one reference, for
      * the task that does the split. If the folio is in the swap cache, each new folio also gets one reference for each
-     * of its pages. For example, a folio of 4 pages in the swap cache has the refcount 1 + 4. Splitting it to order 0
-     * gives four folios with the refcount 1 + 1.
+     * of its pages.
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
@@ -161,17 +144,14 @@ public final class Frames {
 
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
-        // A folio is aligned to its size, so clearing the low "order" bits of the PFN finds the head.
         int alignmentMask = -1 << structPages.order(pfn);
         return Ids.pfn(pfn & alignmentMask);
     }
 
-    /** The order of the page's folio. */
     public int order(@PfnNo int pfn) {
         return structPages.order(pfn);
     }
 
-    /** Whether the page's folio has several pages. */
     public boolean large(@PfnNo int pfn) {
         return order(pfn) > 0;
     }
@@ -229,7 +209,6 @@ public final class Frames {
         setFlag(pfn, FrameWord.ANON_EXCLUSIVE, value);
     }
 
-    /** The number of pins ({@code pin_user_pages}) on the folio. */
     public int pincount(@PfnNo int pfn) {
         return pincount.get(head(pfn));
     }
@@ -244,7 +223,6 @@ public final class Frames {
 
     // ---- folio state
 
-    /** The holder of the folio lock: a kernel path such as reclaim or migration, or {@code NONE}. */
     public FolioLock lock(@PfnNo int pfn) {
         return LOCKS[structPages.lock(head(pfn))];
     }
@@ -307,11 +285,10 @@ public final class Frames {
     }
 
     public boolean inSwapCache(@PfnNo int pfn) {
-        // The field holds the slot plus 1, so 0 means that there is no slot.
+        // The field holds the slot plus 1, so 0 means no slot.
         return (words[head(pfn)] & FrameWords.SLOT) != 0;
     }
 
-    /** The page's data, 0 to 15. */
     public int data(@PfnNo int pfn) {
         return structPages.data(pfn);
     }
@@ -325,20 +302,16 @@ public final class Frames {
 
     // ---- migration
 
-    /** The page's migration destination, or {@link Ids#NO_PFN}. */
     public @PfnNo int migrationTo(@PfnNo int pfn) {
         int destinationHead = migrationTo.get(head(pfn));
-        // The page keeps its position within the folio.
         return destinationHead == Ids.NO_PFN ? Ids.NO_PFN : Ids.pfn(destinationHead + pfn - head(pfn));
     }
 
-    /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
         // On the destination of a migration, the same bit means AWAITS_COPY.
         return hasFlag(head(pfn), FrameWord.MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
-    /** Whether the folio has a migration destination to which nothing was copied yet. */
     public boolean awaitsCopy(@PfnNo int pfn) {
         @PfnNo int to = migrationTo(head(pfn));
         return to != Ids.NO_PFN && hasFlag(to, FrameWord.AWAITS_COPY);
@@ -352,12 +325,7 @@ public final class Frames {
         setFlag(to, FrameWord.AWAITS_COPY, value);
     }
 
-    /**
-     * Records the folio's migration destination.
-     *
-     * @param to the head page of the destination, or {@link Ids#NO_PFN}
-     * @param moved whether the destination has replaced the folio
-     */
+    /** @param to the head page of the destination, or {@link Ids#NO_PFN} */
     public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
         migrationTo.set(head(pfn), to);
         setFlag(head(pfn), FrameWord.MOVED, moved);
@@ -396,13 +364,11 @@ public final class Frames {
         reportTagsWritten(pfn);
     }
 
-    /** Writes zero to all tags of the page. */
     public void zeroTags(@PfnNo int pfn) {
         tags.zero(pfn);
         reportTagsWritten(pfn);
     }
 
-    /** Writes all tags of one page to another. */
     public void copyTags(@PfnNo int to, @PfnNo int from) {
         tags.copy(to, from);
         reportTagsWritten(to);
@@ -421,7 +387,6 @@ public final class Frames {
         }
     }
 
-    /** The tag memory behind the frames. */
     public TagMemory tagMemory() {
         return tags;
     }
@@ -491,17 +456,15 @@ public final class Frames {
 
     // ---- shortcuts for bulk operations: loops that run a system call over many order-0 pages at once
 
-    /** Whether a listener is set. If so, bulk operations must avoid the shortcuts that would not notify it. */
+    /** With a listener, bulk operations must avoid the shortcuts that would not notify it. */
     public boolean hasListener() {
         return listener != null;
     }
 
-    /** The packed {@code struct page} array, for bulk operations; see {@link FrameWord}. */
     public long[] words() {
         return words;
     }
 
-    /** Whether there are no large folios. */
     public boolean noneLarge() {
         return structPages.noneLarge();
     }
@@ -520,8 +483,8 @@ public final class Frames {
 
     /**
      * Shares a page with the child of a fork: adds a reference and a mapping, and clears {@code PageAnonExclusive}.
-     * Returns false and changes nothing in two cases, which the caller must handle: the folio is large, or the page is
-     * exclusive and pinned, so that fork must copy it.
+     * Returns false and changes nothing if the folio is large, or if the page is exclusive and pinned, so that fork
+     * must copy it.
      */
     public boolean tryShareWithChild(@PfnNo int pfn) {
         long word = words[pfn];
@@ -550,7 +513,7 @@ public final class Frames {
         addToRefcount(head(first), count);
     }
 
-    /** Drops a mapping and a reference of each page of a folio. Returns whether those were the last references. */
+    /** Returns whether the folio's last references are gone. */
     public boolean dropMappingsAndReferences(@PfnNo int head) {
         int pages = pages(head);
         for (int i = 0; i < pages; i++) {
@@ -559,24 +522,16 @@ public final class Frames {
         return addToRefcount(head, -pages) == 0;
     }
 
-    /** Whether the page is order-0 and outside the swap cache. */
     public boolean isSmallAndUncached(@PfnNo int pfn) {
         return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
     }
 
-    /**
-     * Whether the page is a simple case for swap-out: it has order 0, is outside the swap cache, and is referenced only
-     * by one PTE. It must not be locked, pinned, lazyfree, under writeback or migrated away.
-     */
+    /** Like {@code FrameWord.isEasyToSwapOut}, and the page is not pinned. */
     public boolean isEasyToSwapOut(@PfnNo int pfn) {
         return FrameWord.isEasyToSwapOut(words[pfn]) && pincount.get(pfn) == 0;
     }
 
-    /**
-     * Drops a mapping and a reference of an order-0 page. Returns whether that was the last reference.
-     *
-     * @param dirty whether to mark the page dirty
-     */
+    /** For an order-0 page. Returns whether its last reference is gone. */
     public boolean dropMappingAndReference(@PfnNo int pfn, boolean dirty) {
         boolean wasLastMapping = addToMapcount(pfn, -1) == 0;
         // A page that nobody maps is no longer exclusive to a process.
@@ -587,12 +542,11 @@ public final class Frames {
 
     // ---- single fields of a word
 
-    /** Changes the refcount of exactly this frame, which should be a head page. Returns the new refcount. */
+    /** Changes exactly this frame, which should be a head page. */
     private int addToRefcount(int pfn, int delta) {
         return structPages.addToCount(pfn, FrameWords.REFCOUNT_SHIFT, delta);
     }
 
-    /** Changes the mapcount of a page. Returns the new mapcount. */
     private int addToMapcount(int pfn, int delta) {
         return structPages.addToCount(pfn, FrameWords.MAPCOUNT_SHIFT, delta);
     }

@@ -31,7 +31,6 @@ public final class NibbleTags {
         }
     }
 
-    /** The position of a granule's tag within its byte: 0 or 4. */
     private static int shift(int granule) {
         return (granule & 1) << 2;
     }

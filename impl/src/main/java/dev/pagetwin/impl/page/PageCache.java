@@ -32,7 +32,6 @@ public final class PageCache {
         Arrays.fill(entries, HOLE);
     }
 
-    /** Whether the offset is a hole: the file has neither a page nor a swap entry there. */
     public boolean hole(int offset) {
         return entries[offset] == HOLE;
     }
@@ -41,17 +40,14 @@ public final class PageCache {
         return !hole(offset) && (entries[offset] & 1) != 0;
     }
 
-    /** The page at the offset, or {@link Ids#NO_PFN}. */
     public @PfnNo int page(int offset) {
         return hole(offset) || isSwapEntry(offset) ? Ids.NO_PFN : Ids.pfn(entries[offset] >> 1);
     }
 
-    /** The slot of the swap entry at the offset, or {@link Ids#NO_SLOT}. */
     public @SlotNo int slot(int offset) {
         return isSwapEntry(offset) ? Ids.slot(entries[offset] >> 1) : Ids.NO_SLOT;
     }
 
-    /** Whether any offset has a swap entry for the slot. */
     public boolean holdsSlot(@SlotNo int slot) {
         for (int offset = 0; offset < entries.length; offset++) {
             if (slot(offset) == slot) {
@@ -61,17 +57,15 @@ public final class PageCache {
         return false;
     }
 
-    /** The page's offset in the file, or -1. */
+    /** Returns -1 if the page is not in the file. */
     public int offset(@PfnNo int pfn) {
         return index.length() == 0 ? NO_OFFSET : index.get(pfn);
     }
 
-    /** Whether the page is in the page cache. */
     public boolean holds(@PfnNo int pfn) {
         return offset(pfn) != NO_OFFSET;
     }
 
-    /** Stores the page at the offset, replacing any old value. */
     public void insert(int offset, @PfnNo int pfn) {
         entries[offset] = pfn << 1;
         index.set(pfn, offset);
@@ -85,14 +79,12 @@ public final class PageCache {
         }
     }
 
-    /** Replaces a page with another at the same offset. */
     public void replace(@PfnNo int pfn, @PfnNo int replacement) {
         int offset = index.get(pfn);
         index.set(pfn, NO_OFFSET);
         insert(offset, replacement);
     }
 
-    /** Makes the offset a hole. */
     public void delete(int offset) {
         @PfnNo int pfn = page(offset);
         if (pfn != Ids.NO_PFN) {
@@ -103,10 +95,8 @@ public final class PageCache {
 
     // ---- representation invariant
 
-    /** Describes an inconsistency in the page cache, or returns an empty string. */
     public String malformed(Geometry geometry) {
         for (int i = 0; i < entries.length; i++) {
-            // The PFN or the slot, without the bit that says which it is.
             int number = entries[i] >> 1;
             int limit = isSwapEntry(i) ? geometry.slots() : geometry.frames();
             boolean isOutOfRange = entries[i] < HOLE || (!hole(i) && number >= limit);

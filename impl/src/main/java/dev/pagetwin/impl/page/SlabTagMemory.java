@@ -8,41 +8,29 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * The memory tags of a large machine, stored compactly. A page is divided into granules, and each granule has a 4-bit
- * tag. Most pages are <em>uniform</em>: all their granules have the same tag. For such a page, normally only that
- * tag is stored. Any other page keeps all its tags in an <em>object</em> of a small slab allocator.
- *
- * <p>For example, a page whose granules all have tag 3 is uniform. A store of tag 7 to one granule allocates an object,
- * fills it with tag 3 and writes the 7. Zeroing the page's tags frees the object again.
+ * The tags of a large machine, stored compactly. Most pages are uniform: all their granules have the same tag. For such
+ * a page, normally only that tag is stored. Any other page keeps all its tags in an object of a small slab allocator.
  */
 final class SlabTagMemory extends TagMemory {
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** The size of the free list link in a free slab object. */
     private static final int LINK_BYTES = 4;
 
     private static final int NO_OBJECT = -1;
     private static final int TAG_VALUES = 16;
     private static final int TAG_MASK = TAG_VALUES - 1;
 
-    /** The number of granules in a page. */
     private final int granules;
 
-    /** The size of one page's tags when they are packed, two to a byte. */
     private final int tagBytes;
 
     private final int frames;
 
-    /**
-     * One <em>entry</em> for each frame. An entry of 0 or more is the number of the frame's slab object. A negative
-     * entry means that the page is uniform, and encodes its tag; see {@link #uniformEntry}.
-     */
+    /** For each frame, the number of its slab object, or a negative {@link #uniformEntry}. */
     private final int[] objectOrTag;
 
-    /** The packed tags of a uniform page, for each tag value. */
     private final byte[][] uniformPages;
 
-    /** The memory of the slab. Each chunk holds {@code 1 << chunkShift} objects. Objects are numbered from 0. */
     private byte[][] chunks = new byte[0][];
 
     private final int chunkShift;
@@ -84,7 +72,6 @@ final class SlabTagMemory extends TagMemory {
         return entry < 0;
     }
 
-    /** The tag of a {@link #uniformEntry}. */
     private static int tagOf(int entry) {
         return -1 - entry;
     }
@@ -152,18 +139,15 @@ final class SlabTagMemory extends TagMemory {
         }
     }
 
-    /** Sets all granules to one tag and frees the slab object. */
     private void makeUniform(@PfnNo int pfn, int tag) {
         int oldEntry = objectOrTag[pfn];
         objectOrTag[pfn] = uniformEntry(tag);
         if (!isUniformEntry(oldEntry)) {
-            // The old entry is a slab object. Put it at the front of the free list.
             setNextFree(oldEntry, firstFreeObject);
             firstFreeObject = oldEntry;
         }
     }
 
-    /** Whether the packed tags of the page that begins at {@code packed[from]} all have this value. */
     private boolean isUniform(byte[] packed, int from, int tag) {
         return Arrays.equals(packed, from, from + tagBytes, uniformPages[tag], 0, tagBytes);
     }
@@ -179,7 +163,6 @@ final class SlabTagMemory extends TagMemory {
         return indexInChunk * tagBytes;
     }
 
-    /** The frame's slab object. If the page was uniform, allocates an object and fills it with the page's tag. */
     private int initialisedObjectFor(@PfnNo int pfn) {
         int oldEntry = objectOrTag[pfn];
         int object = objectFor(pfn);
@@ -189,7 +172,7 @@ final class SlabTagMemory extends TagMemory {
         return object;
     }
 
-    /** The frame's slab object. If the page was uniform, allocates an object, which the caller must overwrite whole. */
+    /** If the page was uniform, allocates an object, which the caller must overwrite whole. */
     private int objectFor(@PfnNo int pfn) {
         if (isUniformEntry(objectOrTag[pfn])) {
             objectOrTag[pfn] = allocateObject();
@@ -197,7 +180,6 @@ final class SlabTagMemory extends TagMemory {
         return objectOrTag[pfn];
     }
 
-    /** Takes an object from the free list, or else the next unused object, which may need a new chunk. */
     private int allocateObject() {
         if (firstFreeObject != NO_OBJECT) {
             int object = firstFreeObject;
@@ -216,7 +198,6 @@ final class SlabTagMemory extends TagMemory {
         return object;
     }
 
-    /** Stores the link of a free object in its first bytes, lowest byte first. */
     private void setNextFree(int object, int next) {
         byte[] chunk = chunkOf(object);
         int base = offsetInChunk(object);
@@ -225,7 +206,6 @@ final class SlabTagMemory extends TagMemory {
         }
     }
 
-    /** Reads the link that {@link #setNextFree} has stored: the next free object, or {@link #NO_OBJECT}. */
     private int nextFree(int object) {
         byte[] chunk = chunkOf(object);
         int base = offsetInChunk(object);
@@ -238,10 +218,7 @@ final class SlabTagMemory extends TagMemory {
 
     // ---- inspection
 
-    /**
-     * Checks that each slab object belongs to exactly one frame, or is on the free list exactly once. Describes the
-     * first violation, or returns an empty string.
-     */
+    /** Checks that each slab object belongs to exactly one frame, or is on the free list exactly once. */
     @Override
     public String malformed() {
         boolean[] seen = new boolean[objectCount];

@@ -5,8 +5,7 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.id.PfnNo;
 
 /**
- * The memory tags (MTE) of all page frames. A page is divided into <em>granules</em>, and each granule has a 4-bit tag.
- * As on hardware, freed frames keep their tags.
+ * The memory tags (MTE) of all page frames. As on hardware, freed frames keep their tags.
  *
  * <p>A small machine keeps all tags in one array ({@code FlatTagMemory}). That array would be too big for a large
  * machine, which therefore stores only one number for most pages ({@code SlabTagMemory}).
@@ -17,7 +16,7 @@ public abstract class TagMemory {
 
     TagMemory() {}
 
-    /** Creates the kind of tag memory that suits the size of the machine. All tags are 0. */
+    /** All tags of the new memory are 0. */
     static TagMemory create(Geometry geometry, int maxFlatBytes) {
         boolean isSmall = (long) geometry.frames() * geometry.tagBytes() <= maxFlatBytes;
         return isSmall || !SlabTagMemory.supports(geometry) ? new FlatTagMemory(geometry) : new SlabTagMemory(geometry);
@@ -33,12 +32,10 @@ public abstract class TagMemory {
     /** Sets all tags of the page from {@code packed}, which has two in each byte. */
     abstract void write(@PfnNo int pfn, byte[] packed);
 
-    /** Sets all tags of the page to 0. */
     abstract void zero(@PfnNo int pfn);
 
     abstract void copy(@PfnNo int to, @PfnNo int from);
 
-    /** Describes an inconsistency in the data structure, or returns an empty string. */
     public abstract String malformed();
 
     /** Writes all tags to a snapshot. Both subclasses write the same format: the flat array. */

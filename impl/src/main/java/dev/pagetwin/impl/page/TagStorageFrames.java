@@ -9,19 +9,13 @@ import dev.pagetwin.spec.id.PfnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Models the hardware of a machine with <em>dynamic tag storage</em>. There, the memory tags of a page are stored in
- * another frame, which the kernel may also lend out for data. The kernel must <em>reserve</em> that frame before it
- * writes tags. If the kernel uses a frame for tags and data at once, this class corrupts the tags or the data, as
- * hardware would.
- *
- * <p>{@link Frames} calls this class after each write of data or tags. The {@code listener} is the checker's observer
- * of these writes, or null.
+ * The hardware of a machine with dynamic tag storage. If the kernel uses a frame for tags and data at once, this class
+ * corrupts the tags or the data, as hardware would.
  */
 final class TagStorageFrames {
     /** The value read after tags overwrite data, or data overwrites tags. */
     private static final byte GARBAGE = 15;
 
-    /** The number of granules, and so of tags, in a page. */
     private final int granules;
 
     private final FrameWords structPages;
@@ -30,7 +24,7 @@ final class TagStorageFrames {
     /** For each page, 1 if storage is reserved for its tags, otherwise 0. Has length 0 without dynamic tag storage. */
     private final byte[] reserved;
 
-    /** With dynamic tag storage, which frames store the tags of which data pages. Otherwise empty. */
+    /** Empty without dynamic tag storage. */
     private final TagRegion[] regions;
 
     /** Whether all tag storage was set aside for tags at boot, so that no page needs a reservation. */
@@ -56,7 +50,7 @@ final class TagStorageFrames {
         carvedOut = true;
     }
 
-    /** Reports a data write. If the frame is tag storage, the write corrupts the valid tags that are stored in it. */
+    /** If the frame is tag storage, the write corrupts the valid tags in it. */
     void afterDataWrite(@PfnNo int frame, @Nullable HardwareListener listener) {
         if (listener != null) {
             listener.dataWritten(frame);
@@ -85,10 +79,9 @@ final class TagStorageFrames {
         }
     }
 
-    /** Reports a tag write. If the frame that stores the page's tags is allocated, the write corrupts its data. */
+    /** If the frame that stores the page's tags is allocated, the write corrupts its data. */
     void afterTagWrite(@PfnNo int pfn, @Nullable HardwareListener listener) {
         for (TagRegion region : regions) {
-            // The frame that stores the page's tags, if the page belongs to this region.
             int storageFrame = region.tagStart() + (pfn - region.memStart()) / region.ratio();
             if (region.holds(pfn) && structPages.has(storageFrame, FrameWord.ALLOCATED)) {
                 structPages.setData(storageFrame, GARBAGE);

@@ -67,19 +67,16 @@ import dev.pagetwin.impl.path.vma.TagInit;
 import dev.pagetwin.impl.path.vma.Zap;
 
 /**
- * Creates and holds all code paths of the model kernel. A <em>path</em> is a class for one activity, such as mmap or
- * reclaim. A path has a public method for each of its <em>steps</em>: atomic operations between which other threads may
- * run. A step is deterministic, because every choice, such as which frame to allocate, is one of its arguments.
+ * Creates and holds all paths of the kernel. A path is a class for one activity, such as mmap or reclaim, with a public
+ * method for each of its steps. A step is deterministic, because every choice, such as which frame to allocate, is one
+ * of its arguments.
  *
- * <p>Each public field is one path, named after its class. Each step has an operation of the same name in the
- * specification, and the checker finds the step by that name: {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}.
+ * <p>Each step has an operation of the same name in the specification, and the checker finds the step by that name:
+ * {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}.
  *
- * <p>Each path is created with {@code paths.make(type, core, constructor)}, which normally just calls
- * {@code constructor}. To test the checker, {@code make} can instead return a subclass of {@code type} with a
- * deliberate bug.
+ * <p>To test the checker, {@code paths.make} can return a subclass of a path with a seeded bug.
  */
 public class KernelPaths {
-    /** The kernel's state, on which all paths work. */
     protected final Core core;
 
     public final Mmap mmap;
@@ -143,14 +140,6 @@ public class KernelPaths {
     public final LargeReuse largeReuse;
     public final ReplaceFolio replaceFolio;
 
-    /**
-     * Creates a kernel with all its paths.
-     *
-     * @param geometry the sizes of the machine
-     * @param tuning the kernel's settings
-     * @param design the architecture's code for memory tags, which is under test
-     * @param paths the factory that creates each path
-     */
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         core = new Core(
                 geometry,

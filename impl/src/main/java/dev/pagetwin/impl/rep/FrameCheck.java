@@ -7,13 +7,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 
-/**
- * The part of {@link RepCheck} for page frames. It compares a frame's counters with a {@link Recount}, and checks that
- * its flags fit together. {@code k} is the kernel's state.
- *
- * <p>In this model, a folio's lock records who holds it: for example, {@link FolioLock#RECLAIM} means that reclaim is
- * swapping the folio out.
- */
+/** Compares a frame's counters with a {@link Recount}, and checks that its flags fit together. */
 final class FrameCheck {
     private final Core k;
     private final Recount recount;
@@ -36,7 +30,6 @@ final class FrameCheck {
         checkMigration(pfn);
     }
 
-    /** Whether a frame or slot number is below {@code count}, or is -1 for "none". */
     private static boolean isIndexOrNone(int number, int count) {
         return number >= -1 && number < count;
     }
@@ -65,7 +58,6 @@ final class FrameCheck {
         return recount.references(k.frames.head(pfn)) + swapCacheRefs + lockHolderRefs;
     }
 
-    /** A tail page must be in use, and must lie within the folio of its head page. */
     private void checkTailPage(@PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
         boolean isTailPage = head != pfn;
@@ -74,7 +66,6 @@ final class FrameCheck {
         }
     }
 
-    /** A frame without references must be free and cleared. A frame with references must not be free. */
     private void checkFreeIfUnreferenced(@PfnNo int pfn) {
         boolean isReferenced = expectedRefcount(pfn) != 0;
         if (isReferenced && k.frames.isFree(pfn)) {
@@ -85,7 +76,7 @@ final class FrameCheck {
         }
     }
 
-    /** Whether the frame's data and flags are clear, as a free frame requires. The MTE flags are not checked. */
+    /** The MTE flags are not checked. */
     private boolean isCleared(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0
                 && !k.frames.locked(pfn)
@@ -99,7 +90,6 @@ final class FrameCheck {
                 && !(k.storage.isDynamic() && k.frames.reserved(pfn));
     }
 
-    /** Checks that the frame's flags fit its place in the swap cache or page cache. */
     private void checkCacheFlags(@PfnNo int pfn, @SlotNo int slot) {
         if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(slot) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for slot " + slot + ", which does not point back");
@@ -120,7 +110,6 @@ final class FrameCheck {
         }
     }
 
-    /** Checks that a migration source and its destination are consistent. */
     private void checkMigration(@PfnNo int pfn) {
         @PfnNo int to = k.frames.migrationTo(pfn);
         if (!isIndexOrNone(to, k.geometry.frames())) {
@@ -129,7 +118,6 @@ final class FrameCheck {
         if (to != Ids.NO_PFN && !areLockedForMigration(pfn, to)) {
             throw new RepError("pfn " + pfn + ": migrates to pfn " + to + ", but not both are locked for it");
         }
-        // moved means that the destination has taken this folio's place.
         if (to == Ids.NO_PFN && k.frames.moved(pfn)) {
             throw new RepError("pfn " + pfn + ": migrated without a destination");
         }
@@ -142,7 +130,6 @@ final class FrameCheck {
         return k.frames.lock(source) == FolioLock.MIGRATION && k.frames.lock(destination) == FolioLock.DESTINATION;
     }
 
-    /** The number of pages whose migration destination is this page. */
     private int countSources(@PfnNo int pfn) {
         int sources = 0;
         for (int i = 0; i < k.geometry.frames(); i++) {

@@ -12,25 +12,20 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
 
 /**
- * The first pass of {@link RepCheck}: counts the references to each frame and swap slot from scratch. They come from
- * the model's one shmem file ({@code k.cache}), the system calls and faults in progress ({@code k.calls}), and the PTEs
- * and pins of the address spaces ({@code k.mms}). {@code k} is the kernel's state.
+ * The first pass of {@link RepCheck}: counts the references to each frame and swap slot from scratch.
  *
- * <p>Each of these is checked before it is counted, so that corrupt state causes a {@link RepError} and not a crash.
- * The methods named {@code malformed} describe a problem, or return an empty string if there is none.
+ * <p>Each holder is checked before it is counted, so that corrupt state causes a {@link RepError} and not a crash.
  */
 final class Recount {
     private final Core k;
 
     // The arrays are allocated on first use, since a large kernel may never be checked.
 
-    /** For each frame, the PTEs that map it. */
     private int[] mappings = new int[0];
 
     /** For each head page, the references that the shmem file, calls in progress, PTEs and pins hold on its folio. */
     private int[] references = new int[0];
 
-    /** For each head page, its pins. */
     private int[] pins = new int[0];
 
     /** For each slot, its swap entries in page tables and in the file. */
@@ -63,7 +58,6 @@ final class Recount {
         return bypassingFaults[slot];
     }
 
-    /** Counts everything again. */
     void run() {
         resetCounts();
         checkAndCountFile();
@@ -97,7 +91,6 @@ final class Recount {
 
     // ---- the shmem file
 
-    /** Checks the shmem file, and counts its references to pages and swap slots. */
     private void checkAndCountFile() {
         String problem = k.cache.malformed(k.geometry);
         if (!problem.isEmpty()) {
@@ -114,7 +107,6 @@ final class Recount {
 
     // ---- address spaces
 
-    /** Checks the call in progress, and counts the references and slots that it holds. */
     private void checkAndCountCall(int mm) {
         String problem = k.calls.malformed(mm, k.geometry);
         if (!problem.isEmpty()) {
@@ -135,8 +127,6 @@ final class Recount {
                 countReference(k.calls.cowSource(mm));
                 countReference(k.calls.page(mm));
             }
-            // These calls hold one page: a ptrace write of tags (POKING), a fault that reserves memory for tags
-            // (RESERVING), and a swap fault that is about to install its PTE (INSTALLING).
             case POKING, RESERVING, INSTALLING -> countReference(k.calls.page(mm));
             case SWAPPING_IN -> countSwapFault(mm);
             // A THP collapse holds its new huge page.
@@ -145,7 +135,6 @@ final class Recount {
         }
     }
 
-    /** Counts the page of a swap fault, if the fault has found or read one yet, and the slots that the fault holds. */
     private void countSwapFault(int mm) {
         @PfnNo int page = k.calls.page(mm);
         if (page != Ids.NO_PFN) {
@@ -162,23 +151,19 @@ final class Recount {
         }
     }
 
-    /** Counts one reference to the page's folio. */
     private void countReference(@PfnNo int pfn) {
         references[k.frames.head(pfn)]++;
     }
 
-    /** Checks a PTE and its VMA's file offset, and counts the mapping or swap entry. */
     private void checkAndCountPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
-        byte vma = k.mms.vma(mm, Ids.vpn(va)); // the flags of the VMA at this address
+        byte vma = k.mms.vma(mm, Ids.vpn(va));
         boolean isUnmapped = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(vma);
         int fileOffset = k.mms.offset(mm, Ids.vpn(va));
         boolean hasOffset = fileOffset >= 0;
-        // A page of a shared VMA must have an offset within the file. Every other page must have none (-1).
         if (fileOffset >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + fileOffset + " of the file");
         }
-        // An address space that does not exist must have neither a PTE nor a VMA.
         boolean isMappedInDeadMm = !k.mms.alive(mm) && !isUnmapped;
         String problem = isMappedInDeadMm ? "something is mapped in an mm that does not exist" : describeBadPte(pte);
         if (!problem.isEmpty()) {
@@ -197,7 +182,6 @@ final class Recount {
         }
     }
 
-    /** Describes why the PTE is malformed or refers to something that does not exist, or returns an empty string. */
     private String describeBadPte(long pte) {
         String problem = PteCodec.malformed(pte);
         // An empty PTE and a mapping of the zero page refer to no frame or slot, so nothing more needs a check.
@@ -216,7 +200,6 @@ final class Recount {
         return exists ? "" : "the swap entry refers to a slot that does not exist";
     }
 
-    /** Describes why no migration entry may refer to this frame, or returns an empty string. */
     private String describeBadMigration(@PfnNo int pfn) {
         if (pfn >= k.geometry.frames()) {
             return "the migration entry refers to a frame that does not exist";
@@ -225,11 +208,6 @@ final class Recount {
         return locked ? "" : "the migration entry refers to pfn " + pfn + ", which migration has not locked";
     }
 
-    /**
-     * Checks and counts the pin that was taken through this address, if there is one. A pin has two flags:
-     * {@code isForWrite} (it is for writing) and {@code isStillMapped} (the process has not unmapped or moved the page
-     * since). At an address without a pin, both must be clear.
-     */
     private void checkAndCountPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pins().page(mm, Ids.vpn(va));
         boolean hasPin = pfn != Ids.NO_PFN;

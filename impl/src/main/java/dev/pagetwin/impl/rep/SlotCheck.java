@@ -7,13 +7,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
 
-/**
- * The part of {@link RepCheck} for swap slots. It compares a slot's swap count with a {@link Recount}, and checks its
- * flags and its page in the swap cache. {@code k} is the kernel's state.
- *
- * <p>The <em>swap slot cache</em> is not the swap cache, and holds no pages. It is a list of unused slots that wait to
- * be freed.
- */
+/** Compares a slot's swap count with a {@link Recount}, and checks its flags and its page in the swap cache. */
 final class SlotCheck {
     private final Core k;
     private final Recount recount;
@@ -43,7 +37,6 @@ final class SlotCheck {
         }
     }
 
-    /** If the swap cache has a page for the slot, that page must exist and must point back to the slot. */
     private void checkCachedPage(@SlotNo int slot) {
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (cached == Ids.NO_PFN) {
@@ -74,9 +67,6 @@ final class SlotCheck {
         }
     }
 
-    /**
-     * Whether the swap slot cache may hold the slot: it is configured, the slot's device is on, and no swapoff runs.
-     */
     private boolean mayBeInSlotCache(@SlotNo int slot) {
         return k.tuning.slotCache()
                 && k.swap.deviceStateOf(slot) == SwapDeviceState.ON

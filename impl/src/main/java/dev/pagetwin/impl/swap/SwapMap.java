@@ -17,8 +17,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  * The swap devices and their slots. Slots are numbered across all devices.
  *
  * <p>As in Linux, each slot has a {@code swap_map} byte with a 6-bit swap count and {@code SWAP_HAS_CACHE}, and is free
- * if that byte is 0. The swap count is the number of swap entries that refer to the slot. {@code SWAP_HAS_CACHE} is set
- * for one of three reasons:
+ * if that byte is 0. {@code SWAP_HAS_CACHE} is set for one of three reasons:
  *
  * <ul>
  *   <li>The <em>swap cache</em> has a page for the slot.
@@ -46,28 +45,22 @@ public final class SwapMap {
     private static final int HAS_CACHE = 0x40;
     private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
-    /** The {@code swap_map} byte of each slot. */
     private final byte[] map;
 
-    /** For each slot, 1 if it is in the swap slot cache and 0 if not. Bytes, so that a snapshot can copy the array. */
+    /** 1 if the slot is in the swap slot cache, and 0 if not. Bytes, so that a snapshot can copy the array. */
     private final byte[] inSlotCache;
 
     /** The data on the device in each slot. The model reduces the content of a page to one number from 0 to 15. */
     private final byte[] data;
 
-    /** The swap cache: the page of each slot, or {@link Ids#NO_PFN}. */
     private final @PfnNo int[] cache;
 
-    /** The numbers of devices and slots, and the device to which each slot belongs. */
     private final Geometry geometry;
 
-    /** The ordinal of each device's {@link SwapDeviceState}. */
     private final byte[] deviceStates;
 
-    /** How many slots of each swap device are in the swap slot cache. */
     private final int[] slotCacheCounts;
 
-    /** How many slots of each swap device are not free. */
     private final int[] usedCounts;
 
     private final IntIntHashMap continuations = new IntIntHashMap(0);
@@ -102,12 +95,10 @@ public final class SwapMap {
         deviceStates[device] = (byte) value.ordinal();
     }
 
-    /** The state of the slot's swap device. */
     public SwapDeviceState deviceStateOf(@SlotNo int slot) {
         return deviceState(geometry.swapDeviceOf(slot));
     }
 
-    /** Whether any swap device is in this state. */
     public boolean anyDeviceIs(SwapDeviceState state) {
         for (byte deviceState : deviceStates) {
             if (deviceState == state.ordinal()) {
@@ -117,29 +108,24 @@ public final class SwapMap {
         return false;
     }
 
-    /** Whether some slot of a swap device is not free. */
     public boolean inUse(int device) {
         return usedCounts[device] > 0;
     }
 
-    /** Whether no slot of a swap device is free. */
     public boolean full(int device) {
         return usedCounts[device] == geometry.slotsPerDevice();
     }
 
-    /** Whether some slot of a swap device is in the swap slot cache. */
     public boolean anyInSlotCache(int device) {
         return slotCacheCounts[device] > 0;
     }
 
     // ---- swap entries
 
-    /** Builds the swap entry, as a PTE value, for a slot. {@code exclusive} records {@code PageAnonExclusive}. */
     public long entry(@SlotNo int slot, boolean exclusive) {
         return PteCodec.swap(geometry.swapDeviceOf(slot), geometry.offsetOnDevice(slot), exclusive);
     }
 
-    /** The slot of a swap entry. */
     public @SlotNo int slot(long pte) {
         return geometry.slot(PteCodec.swapType(pte), PteCodec.swapOffset(pte));
     }
@@ -161,7 +147,6 @@ public final class SwapMap {
         return inSlotCache[slot] != 0;
     }
 
-    /** The slot's swap count. */
     public int count(@SlotNo int slot) {
         int count = map[slot] & COUNT_MASK;
         return count == CONTINUED ? count + continuations.get(slot) : count;
@@ -185,7 +170,7 @@ public final class SwapMap {
         }
     }
 
-    /** Decrements the swap count. Returns false, changing nothing, at 0. */
+    /** Returns false, changing nothing, if the count is 0. */
     public boolean decrementCount(@SlotNo int slot) {
         int count = count(slot);
         if (count == 0) {
@@ -204,7 +189,6 @@ public final class SwapMap {
         setMapByte(slot, map[slot] | HAS_CACHE);
     }
 
-    /** Clears {@code SWAP_HAS_CACHE}. */
     public void clearHasCache(@SlotNo int slot) {
         setMapByte(slot, map[slot] & ~HAS_CACHE);
     }
@@ -229,10 +213,6 @@ public final class SwapMap {
         }
     }
 
-    /**
-     * Writes the slot's {@code swap_map} byte, and adjusts {@link #usedCounts} if the slot becomes free or stops being
-     * free.
-     */
     private void setMapByte(@SlotNo int slot, int value) {
         boolean wasFree = map[slot] == 0;
         boolean becomesFree = value == 0;
@@ -242,7 +222,6 @@ public final class SwapMap {
         }
     }
 
-    /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
     private void setSlotCacheByte(@SlotNo int slot, int value) {
         slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
         inSlotCache[slot] = (byte) value;
@@ -250,12 +229,10 @@ public final class SwapMap {
 
     // ---- swap cache and device
 
-    /** The page that the swap cache has for the slot, or {@link Ids#NO_PFN}. */
     public @PfnNo int cachedAt(@SlotNo int slot) {
         return cache[slot];
     }
 
-    /** Makes {@code pfn} the slot's page in the swap cache, and sets {@code SWAP_HAS_CACHE}. */
     public void insertCache(@SlotNo int slot, @PfnNo int pfn) {
         cache[slot] = pfn;
         setHasCache(slot);
@@ -272,7 +249,6 @@ public final class SwapMap {
         clearHasCache(slot);
     }
 
-    /** The slot's data on the swap device, 0 to 15. */
     public int data(@SlotNo int slot) {
         return data[slot];
     }
@@ -298,7 +274,6 @@ public final class SwapMap {
         data[slot] = (byte) value;
     }
 
-    /** Accounts for {@code count} calls of {@link #allocateUncounted} on a swap device. */
     public void accountForAllocated(int device, int count) {
         usedCounts[device] += count;
     }
@@ -315,7 +290,6 @@ public final class SwapMap {
         }
     }
 
-    /** Accounts for {@code count} calls of {@link #freeUncounted} on a swap device. */
     public void accountForFreed(int device, int count, boolean toSlotCache) {
         if (toSlotCache) {
             // A slot in the swap slot cache is not free yet, so it still counts as used.
@@ -327,7 +301,6 @@ public final class SwapMap {
 
     // ---- snapshots
 
-    /** Writes the state to a snapshot, from which {@link #load} restores it. The per-device counters are left out. */
     public void save(Snapshot.Writer out) {
         out.put(map);
         out.put(inSlotCache);
@@ -341,7 +314,6 @@ public final class SwapMap {
         }
     }
 
-    /** Restores what {@link #save} has written, and recomputes the per-device counters. */
     public void load(Snapshot.Reader in) {
         in.get(map);
         in.get(inSlotCache);
@@ -360,7 +332,6 @@ public final class SwapMap {
         countNonZero(inSlotCache, slotCacheCounts);
     }
 
-    /** Sets {@code counted}, for each swap device, to the number of its slots whose byte is not 0. */
     private void countNonZero(byte[] bytes, int[] counted) {
         Arrays.fill(counted, 0);
         for (int slot = 0; slot < bytes.length; slot++) {
@@ -372,18 +343,11 @@ public final class SwapMap {
 
     // ---- representation invariant
 
-    /**
-     * Recounts the slots. Describes a per-device counter that is wrong, or returns an empty string if all are right.
-     */
     public String miscounted() {
         String problem = miscounted(map, usedCounts, "are not free");
         return problem.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : problem;
     }
 
-    /**
-     * Compares each device's entry of {@code counts} with the number of its slots whose entry in {@code bytes} is not
-     * 0. {@code label} says in the message what is being counted.
-     */
     private String miscounted(byte[] bytes, int[] counts, String label) {
         int[] counted = new int[counts.length];
         countNonZero(bytes, counted);

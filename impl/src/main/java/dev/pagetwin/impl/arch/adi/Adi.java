@@ -12,30 +12,23 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * The kernel's handling of memory tags for SPARC's Application Data Integrity (ADI), as merged in 2018. ADI is SPARC's
- * counterpart of arm64's MTE. This class implements the hooks that core mm calls.
+ * The kernel's handling of memory tags for SPARC's Application Data Integrity (ADI), as merged in 2018.
  *
  * <p>When reclaim unmaps an ADI-enabled PTE, the page's tags are saved in the {@link TagStore} of the address space,
  * keyed by address. {@code do_swap_page} restores them after installing the PTE. Migration saves tags too, but never
- * restores them. Moving, copying or zapping a swap entry does not update the store. These are Linux's bugs, modelled
- * on purpose. For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then
+ * restores them. Moving, copying or zapping a swap entry does not update the store. These are Linux's bugs, modelled on
+ * purpose. For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then
  * moves the swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the saved copy leaks.
  *
- * <p>A store consists of <em>descriptors</em>, Linux's word for a buffer with the saved tags of a range of addresses.
- * A descriptor counts its <em>users</em>: a save adds one, and a restore drops one.
- *
  * <p>SPARC has no equivalent of {@code PG_mte_tagged}, but the model still uses the flag, to mark the tags that user
- * space may rely on. The flag is set when a page is zeroed, or gets the tags of a page with the flag. It is also
- * set when a PTE allows tag access, even if the tags were never initialised.
+ * space may rely on. The flag is set when a page is zeroed, or gets the tags of a page with the flag. It is also set
+ * when a PTE allows tag access, even if the tags were never initialised.
  */
 public class Adi implements ArchHooks {
-    /** The number of descriptors in each address space. */
     private static final int DESCRIPTORS = 2;
-    /** The most pages that one descriptor covers. */
     private static final int PAGES_PER_DESCRIPTOR = 2;
 
     private @MonotonicNonNull ArchEnv env;
-    /** The tag store of each address space. */
     private TagStore[] stores = new TagStore[0];
 
     @Override
@@ -47,27 +40,21 @@ public class Adi implements ArchHooks {
         }
     }
 
-    /** An empty store. Linux has 256 descriptors that cover 8 MiB each. The model has two that cover two pages each. */
+    /** Linux has 256 descriptors that cover 8 MiB each. The model has two that cover two pages each. */
     private TagStore newStore() {
         return new TagStore(
                 descriptors(), pagesPerDescriptor(), env().geometry().tagBytes());
     }
 
-    /** The number of tag storage descriptors per address space. */
     protected int descriptors() {
         return DESCRIPTORS;
     }
 
-    /** The maximum number of pages per tag storage descriptor. */
     protected int pagesPerDescriptor() {
         return PAGES_PER_DESCRIPTOR;
     }
 
-    /**
-     * The kernel services passed to {@link #attach}.
-     *
-     * @throws IllegalStateException if called before {@link #attach}
-     */
+    /** @throws IllegalStateException if called before {@link #attach} */
     protected final ArchEnv env() {
         if (env == null) {
             throw new IllegalStateException("not attached to a kernel yet");
@@ -166,7 +153,6 @@ public class Adi implements ArchHooks {
 
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
-        // A PTE without ADI has nothing to save, which counts as success.
         return !PteCodec.isTagged(oldPte) || saveTags(mm, va, pfn);
     }
 
@@ -183,7 +169,6 @@ public class Adi implements ArchHooks {
     protected boolean saveTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
         int descriptor = store.descriptorOf(va);
-        // The checker can make this allocation fail.
         if (!env().allocTagBuffer()) {
             return false;
         }
@@ -214,7 +199,6 @@ public class Adi implements ArchHooks {
         int descriptor = store.descriptorOf(va);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
             env().writeTags(pfn, store.get(descriptor, va));
-            // Zero the saved copy.
             store.put(descriptor, va, new byte[env().geometry().tagBytes()]);
             store.dropUser(descriptor);
         }
@@ -225,7 +209,6 @@ public class Adi implements ArchHooks {
         stores[mm] = newStore();
     }
 
-    /** Discards the saved tags of the address space. */
     @Override
     public void destroyContext(int mm) {
         stores[mm] = newStore();

@@ -10,10 +10,7 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * The handling of SPARC's memory tags (ADI), with the fixes that kernel reviewers asked for. As in {@link Adi}, the
- * tags of a swapped-out page are saved by virtual address, in a store that belongs to the address space. The store
- * consists of <em>descriptors</em>, reference-counted buffers that each hold the tags of a range of addresses. The
- * fixes are:
+ * {@link Adi} with the fixes that kernel reviewers asked for:
  *
  * <ul>
  *   <li>Every path restores the tags before a present PTE replaces a swap entry.
@@ -24,7 +21,6 @@ import java.util.function.Consumer;
  * </ul>
  */
 public class AdiRepaired extends Adi {
-    /** The saved tags of shmem pages, by file offset. {@link #attach} replaces this empty store. */
     private FileStore file = new FileStore(/* offsets= */ 0, /* tagBytes= */ 0);
 
     /** One descriptor per virtual page, so that unmap never runs out of descriptors. */
@@ -33,7 +29,6 @@ public class AdiRepaired extends Adi {
         return env().geometry().vas();
     }
 
-    /** A descriptor covers one page. */
     @Override
     protected int pagesPerDescriptor() {
         return 1;
@@ -76,7 +71,6 @@ public class AdiRepaired extends Adi {
         }
     }
 
-    /** Drops the reference on the descriptor of this address, if there is one, which frees its saved tags. */
     private void freeSavedTags(int mm, @VpnNo int va) {
         int descriptor = store(mm).descriptorOf(va);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
@@ -84,7 +78,6 @@ public class AdiRepaired extends Adi {
         }
     }
 
-    /** Undoes {@link #unmapOne} for a page that stays mapped after all: frees the saved tags. */
     @Override
     public void remapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn) {
         freeSavedTags(mm, va);
@@ -112,9 +105,6 @@ public class AdiRepaired extends Adi {
         }
     }
 
-    /**
-     * If tags are saved for the address {@code from}, copies them into a new descriptor for the address {@code to}.
-     */
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).descriptorOf(from);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
@@ -126,7 +116,7 @@ public class AdiRepaired extends Adi {
 
     // ---- shared memory
 
-    /** Also creates the shmem tag store, keyed by file offset: shmem swap entries belong to no address space. */
+    /** The tags of shmem pages are kept by file offset, because shmem swap entries belong to no address space. */
     @Override
     public void attach(ArchEnv value) {
         super.attach(value);

@@ -24,7 +24,6 @@ final class FileStore {
         saved[offset] = null;
     }
 
-    /** The number of longs that {@link #save} writes. */
     int snapshotLongs() {
         return saved.length * (1 + tagBytes);
     }

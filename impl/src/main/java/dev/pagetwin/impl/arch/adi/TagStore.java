@@ -7,24 +7,22 @@ import java.util.Arrays;
 /**
  * Holds the memory tags of the swapped-out pages of one address space, keyed by virtual page, as Linux does on SPARC.
  *
- * <p>The store has a fixed number of <em>descriptors</em>, each named by its index. A descriptor holds the tags of a
- * range of pages, and counts its <em>users</em>. The caller adds a user when it saves a page's tags, and drops a user
- * when it restores them. A descriptor without users is free. Tags are <em>packed</em>, two to a byte.
+ * <p>The store has a fixed number of descriptors. A descriptor holds the tags of a range of pages, and counts its
+ * users. A save adds a user, and a restore drops one. A descriptor without users is free. Tags are packed two to a
+ * byte.
  */
 final class TagStore {
     static final int NO_DESCRIPTOR = -1;
 
-    /** The most pages that a descriptor covers. */
     private final int maxPages;
 
     private final int tagBytes;
 
-    /** The first page of each descriptor's range. */
     private final @VpnNo int[] start;
 
     /** The last page of each descriptor's range. */
     private final @VpnNo int[] end;
-    /** For each descriptor, the number of saves that were not restored yet. */
+
     private final int[] users;
 
     /** For each descriptor, the packed tags of the pages of its range, one page after the other. */
@@ -33,7 +31,6 @@ final class TagStore {
     /**
      * @param descriptors number of descriptors, at least 1
      * @param maxPages maximum pages per descriptor, at least 1
-     * @param tagBytes size of a page's packed tags
      */
     TagStore(int descriptors, int maxPages, int tagBytes) {
         this.maxPages = maxPages;
@@ -63,7 +60,6 @@ final class TagStore {
         return end[descriptor];
     }
 
-    /** The descriptor in use whose range has the page, or {@link #NO_DESCRIPTOR}. */
     int descriptorOf(@VpnNo int va) {
         for (int i = 0; i < users.length; i++) {
             if (users[i] > 0 && start[i] <= va && va <= end[i]) {
@@ -73,7 +69,6 @@ final class TagStore {
         return NO_DESCRIPTOR;
     }
 
-    /** Whether at least one descriptor is free. */
     boolean hasFree() {
         return Arrays.stream(users).anyMatch(n -> n == 0);
     }
@@ -105,7 +100,7 @@ final class TagStore {
         changeUsers(descriptor, 1);
     }
 
-    /** Drops a user. Dropping the last user frees the descriptor and its saved tags. */
+    /** Dropping the last user frees the descriptor and its saved tags. */
     void dropUser(int descriptor) {
         changeUsers(descriptor, -1);
     }
@@ -129,10 +124,7 @@ final class TagStore {
         return Arrays.copyOfRange(tags[descriptor], at, at + tagBytes);
     }
 
-    /**
-     * The number of longs that {@link #save} writes for a snapshot of the kernel. Each descriptor takes three longs for
-     * its start, end and users, and one long for each tag byte.
-     */
+    /** Each descriptor takes three longs for its start, end and users, and one long for each tag byte. */
     int snapshotLongs() {
         return users.length * (3 + tags[0].length);
     }

@@ -22,7 +22,6 @@ public class ContpteBbml3 extends ContpteTables {
         }
     }
 
-    /** Whether the CPU tolerates TLB entries of two sizes for one address. */
     protected boolean allowsTwoSizes() {
         return cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS;
     }

@@ -9,13 +9,12 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * The PTE accessors of arm64, which hide its contpte optimisation from core mm. A <em>block</em> is an aligned group of
- * {@code CONT_PTES} PTEs. If a block maps consecutive pages of one folio when its last PTE is set, the accessors
- * <em>fold</em> it: they set {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of
- * the block changes in more than young or dirty, they <em>unfold</em> it. The superclass folds and unfolds.
+ * The PTE accessors of arm64, which hide its contpte optimisation from core mm. If a block maps consecutive pages of
+ * one folio when its last PTE is set, the accessors fold it. Before a part of the block changes in more than young or
+ * dirty, they unfold it.
  *
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so {@link #get} gathers these bits from
- * the whole block. The inherited {@link #readRaw} does not: a <em>word</em> is one PTE as it is stored.
+ * the whole block. The inherited {@link #readRaw} does not: it returns a word, which is one PTE as it is stored.
  *
  * <p>For example, with blocks of 4 PTEs, a folio in the frames 8 to 11 is mapped at the addresses 4 to 7. C stands for
  * {@code PTE_CONT}, and D for dirty:
@@ -28,10 +27,9 @@ import dev.pagetwin.spec.id.VpnNo;
  * after getAndClear() of 6     8 D    9 D    -      11 D    unfolding has spread the dirty bit
  * </pre>
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. In Linux, core mm flushes the
- * TLB after it has called an accessor. Here the accessor does that, by reporting the flush to the checker with
- * {@link #reportFlush}. Many protected methods are very small, so that a subclass can override one decision, to model
- * another version of contpte or to plant a bug.
+ * <p>In Linux, core mm flushes the TLB after it has called an accessor. Here the accessor does that, by reporting the
+ * flush to the checker with {@link #reportFlush}. Many protected methods are very small, so that a subclass can
+ * override one decision, to model another version of contpte or to plant a bug.
  */
 public class ContpteTables extends FoldingPageTables {
     /**
@@ -79,7 +77,6 @@ public class ContpteTables extends FoldingPageTables {
             } else if (++retries == MAX_LOCKLESS_RETRIES) {
                 return PteCodec.NONE;
             } else {
-                // The block has changed under the reader, so start again.
                 pte = readRaw(mm, va);
                 neighbourVa = blockStart(va);
             }
@@ -87,7 +84,6 @@ public class ContpteTables extends FoldingPageTables {
         return pte;
     }
 
-    /** Whether a neighbouring PTE is still folded, and has the page and attributes that the reader expects. */
     protected boolean isOfSameBlock(long neighbour, long expected) {
         return PteCodec.isCont(neighbour) && PteCodec.common(neighbour) == PteCodec.common(expected);
     }
@@ -154,7 +150,6 @@ public class ContpteTables extends FoldingPageTables {
         return true;
     }
 
-    /** The flush after flags were set in a block. */
     protected void flushAfterSettingFlags(int mm, int va) {
         reportFlush(mm, blockStart(va), blockSize);
     }
@@ -176,7 +171,6 @@ public class ContpteTables extends FoldingPageTables {
         }
     }
 
-    /** Whether any PTE of the contpte block is young. */
     protected boolean anyYoung(int mm, int first) {
         for (int i = first; i < first + blockSize; i++) {
             if (PteCodec.isYoung(readRaw(mm, i))) {
@@ -186,7 +180,7 @@ public class ContpteTables extends FoldingPageTables {
         return false;
     }
 
-    /** Whether contpte is enabled. A block size of 1 turns it off. */
+    /** A block size of 1 turns contpte off. */
     @Override
     public boolean folds() {
         return blockSize > 1;
@@ -221,14 +215,12 @@ public class ContpteTables extends FoldingPageTables {
         boolean alignedAlike = offsetInBlock(va - PteCodec.pfn(pte)) == 0;
         boolean canFold = blockSize > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
-        // The folded part is the range, shrunk to block boundaries at both ends. It may be empty. For example, with
-        // blocks of 4 PTEs, the range 3 to 12 has the folded part 4 to 11.
+        // The range, shrunk to block boundaries. With blocks of 4 PTEs, the range 3 to 12 has the folded part 4 to 11.
         int startRoundedUp = blockStart(va + blockSize - 1);
         int endRoundedDown = blockStart(end);
         int foldedStart = canFold ? Math.min(startRoundedUp, end) : end;
         int foldedEnd = Math.max(foldedStart, endRoundedDown);
         long firstFolded = PteCodec.withCont(PteCodec.advance(word, foldedStart - va));
-        // Write the part before the whole blocks, the whole blocks, and the part after them.
         super.setAll(mm, va, word, foldedStart - va);
         super.setAll(mm, Ids.vpn(foldedStart), firstFolded, foldedEnd - foldedStart);
         super.setAll(mm, Ids.vpn(foldedEnd), PteCodec.advance(word, foldedEnd - va), end - foldedEnd);
@@ -240,12 +232,10 @@ public class ContpteTables extends FoldingPageTables {
         return super.getAndClearAll(mm, va, count);
     }
 
-    /** Unfolds the partly covered blocks of a range that is about to be cleared. */
     protected void unfoldToClear(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
 
-    /** Unfolds the partly covered blocks of a range that is about to be write-protected. */
     protected void unfoldToProtect(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
@@ -259,7 +249,6 @@ public class ContpteTables extends FoldingPageTables {
         unfoldLastBlock(mm, va, count);
     }
 
-    /** Unfolds the block in which the range ends, unless the range reaches the end of that block. */
     protected void unfoldLastBlock(int mm, int va, int count) {
         boolean endsInsideBlock = blockStart(va + count) != va + count;
         if (endsInsideBlock) {
@@ -293,7 +282,6 @@ public class ContpteTables extends FoldingPageTables {
     /** Widens the range to whole folded blocks, and clears the flags without unfolding. */
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
-        // Each end of the range moves outwards to the boundary of its block, if that block is folded.
         int widenedStart = PteCodec.isCont(readRaw(mm, va)) ? blockStart(va) : va;
         int last = endOfRange(va, count) - 1;
         int widenedEnd = PteCodec.isCont(readRaw(mm, last)) ? blockStart(last) + blockSize : last + 1;

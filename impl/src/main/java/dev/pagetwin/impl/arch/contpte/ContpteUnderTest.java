@@ -18,18 +18,16 @@ public abstract class ContpteUnderTest extends ContpteTables {
     }
 
     /**
-     * Runs {@code clearYoung} and checks its answer. {@code clearYoung} is the user's {@code clear_flush_young_ptes}.
-     * It makes the {@code count} PTEs from {@code va} old, and answers whether any was young.
+     * Runs the user's {@code clear_flush_young_ptes}, and checks its answer.
      *
-     * <p>The answer must be true if one of the PTEs was young. It may also be true if another PTE in the same folded
-     * blocks was young, or if another CPU is accessing pages at the same time.
+     * <p>The answer must be true if one of the {@code count} PTEs from {@code va} was young. It may also be true if
+     * another PTE in the same folded blocks was young, or if another CPU is accessing pages at the same time.
      *
      * @throws WrongYoungBit if the answer is wrong
      */
     protected final void clearYoungAndCheckAnswer(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
-        // The range, widened to whole folded blocks. This reads words() directly, since each readRaw() would
-        // give a racing CPU a chance to run.
+        // Read words() directly, since each readRaw() would give a racing CPU a chance to run.
         int widenedStart = PteCodec.isCont(words()[at(mm, va)]) ? blockStart(va) : va;
         int widenedEnd = PteCodec.isCont(words()[at(mm, last)]) ? blockStart(last) + blockSize : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
@@ -48,7 +46,6 @@ public abstract class ContpteUnderTest extends ContpteTables {
         }
     }
 
-    /** Whether a raw PTE from {@code from} up to {@code to}, exclusive, is young. */
     private boolean hasYoungWord(int mm, int from, int to) {
         return Arrays.stream(words(), at(mm, from), at(mm, to)).anyMatch(PteCodec::isYoung);
     }

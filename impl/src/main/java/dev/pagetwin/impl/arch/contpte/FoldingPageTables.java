@@ -11,13 +11,9 @@ import dev.pagetwin.spec.id.PfnNo;
 /**
  * The part of arm64's contpte code that folds and unfolds blocks. {@link ContpteTables} decides when that happens.
  *
- * <p>A <em>block</em> is an aligned group of {@code CONT_PTES} PTEs. To <em>fold</em> it is to set {@code PTE_CONT} in
- * all its PTEs, so that one TLB entry can cover them. That is allowed only if they map consecutive, aligned pages of
- * one folio, with equal attributes. To <em>unfold</em> it is to clear the bit in all its PTEs.
+ * <p>A block may be folded only if its PTEs map consecutive, aligned pages of one folio, with equal attributes.
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. A <em>word</em> is a PTE as
- * it is stored, and the inherited {@link #readRaw} reads it. Many protected methods are very small, so that a test of
- * the checker can plant a bug by overriding one decision.
+ * <p>Many protected methods are very small, so that a test of the checker can plant a bug by overriding one decision.
  */
 public abstract class FoldingPageTables extends PageTables {
     /** {@code CONT_PTES}: the number of PTEs in a block, a power of two. */
@@ -34,12 +30,10 @@ public abstract class FoldingPageTables extends PageTables {
         this.arch = arch;
     }
 
-    /** The position of an address or a PFN within its aligned block. */
     final int offsetInBlock(int number) {
         return number & (blockSize - 1);
     }
 
-    /** The address of the first PTE in the block of {@code va}. */
     protected final int blockStart(int va) {
         return va & ~(blockSize - 1);
     }
@@ -57,17 +51,12 @@ public abstract class FoldingPageTables extends PageTables {
         }
     }
 
-    /**
-     * Whether {@code va} is the last address of its block. A block size of 1 turns contpte off, so nothing qualifies.
-     */
+    /** A block size of 1 turns contpte off, so nothing qualifies. */
     protected boolean isLastOfBlock(int va) {
         return blockSize > 1 && offsetInBlock(va) == blockSize - 1;
     }
 
-    /**
-     * Whether the PTE maps the last frame of an aligned block of frames. A PTE that is not present has no frame to
-     * test. The answer for it is true, and {@link #isFoldable} rejects it afterwards.
-     */
+    /** True for a PTE that is not present, which has no frame to test. {@link #isFoldable} rejects it afterwards. */
     protected boolean mapsLastFrameOfBlock(long pte) {
         return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == blockSize - 1;
     }
@@ -80,7 +69,6 @@ public abstract class FoldingPageTables extends PageTables {
     /** Whether the folio mapped by the block's last PTE covers the whole block. */
     protected boolean isOneFolio(int mm, int va, long pte) {
         @PfnNo int head = frames.head(PteCodec.pfn(pte));
-        // The address at which the folio's first page would be mapped.
         int headVa = va - (PteCodec.pfn(pte) - head);
         // The folio has the last page of the block. So it covers the block if it starts no later than the block.
         return headVa <= blockStart(va);
@@ -97,7 +85,6 @@ public abstract class FoldingPageTables extends PageTables {
         return true;
     }
 
-    /** Whether two PTEs are equal apart from young, dirty and {@code PTE_CONT}. */
     protected boolean matches(long word, long expected) {
         return PteCodec.common(word) == PteCodec.common(expected);
     }
@@ -178,7 +165,6 @@ public abstract class FoldingPageTables extends PageTables {
         return "";
     }
 
-    /** Checks the rules I1 to I4 for the block of a folded PTE. Returns an empty string if they hold. */
     private String describeMalformedBlock(int mm, int va, long word) {
         int blockStart = blockStart(va);
         if (blockStart + blockSize > vas()) {

@@ -11,20 +11,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Objects;
 
 /**
- * Page tables that run a <em>design</em>: a user's own implementation of arm64's contpte code, which is under test.
- * Each PTE accessor calls the design's hook in {@link PageTableHooks}, and after a write flushes the TLB as core mm
- * would. The design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. The hardware's PTE
- * updates and the check for malformed contpte blocks are inherited unchanged.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. These helpers occur
- * throughout:
- *
- * <ul>
- *   <li>{@code words()[at(mm, va)]} is the raw PTE, and {@code vas()} the number of pages in an address space.
- *   <li>{@code reportFlush(mm, va, count)} reports a TLB flush to the checker. The model has no real TLB.
- *   <li>{@code PteCodec.isMapped(pte)} is Linux's {@code pte_present}.
- *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
- * </ul>
+ * Page tables that run a user's contpte design. Each PTE accessor calls the design's hook in {@link PageTableHooks},
+ * and after a write flushes the TLB as core mm would. The hardware's PTE updates and the check for malformed contpte
+ * blocks are inherited unchanged.
  */
 public final class HookedPageTables extends ContpteUnderTest {
     private final PageTableHooks design;
@@ -37,7 +26,6 @@ public final class HookedPageTables extends ContpteUnderTest {
         this.frames = frames;
     }
 
-    /** The services for the design. */
     public PageTableEnv newEnv() {
         return new Env();
     }

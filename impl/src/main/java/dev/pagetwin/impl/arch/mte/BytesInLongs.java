@@ -4,7 +4,6 @@ package dev.pagetwin.impl.arch.mte;
 final class BytesInLongs {
     private BytesInLongs() {}
 
-    /** The number of longs that this many bytes take, rounded up. */
     static int longsFor(int byteCount) {
         return (byteCount + Long.BYTES - 1) / Long.BYTES;
     }
@@ -16,7 +15,6 @@ final class BytesInLongs {
         }
     }
 
-    /** Fills {@code bytesOut} from the longs from index {@code at} on. */
     static void unpack(long[] longs, int at, byte[] bytesOut) {
         for (int i = 0; i < bytesOut.length; i++) {
             bytesOut[i] = (byte) (longs[at + i / Long.BYTES] >>> shiftOfByte(i));

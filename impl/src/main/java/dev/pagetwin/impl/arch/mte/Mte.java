@@ -16,9 +16,6 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * allows access to them. Copying a tagged page copies its tags. To initialise the tags, a task takes
  * {@code PG_mte_lock}, writes the tags, and sets {@code PG_mte_tagged}. Freeing a page clears both flags, but not the
  * tags.
- *
- * <p>{@code @Guarantee.By} promises that a method does no more than the named guarantees allow, so that the kernel's
- * loops over many pages may skip the call. An override without the annotation is always called.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class Mte implements ArchHooks {

@@ -16,7 +16,6 @@ import java.util.BitSet;
  * succeeds; a real kernel would have to keep the page on failure.
  */
 public class MteCached extends MteSwapTags {
-    /** The slots whose saved tags were freed, because the page in the swap cache now has them. */
     private final BitSet tagsOnlyInPage = new BitSet();
 
     @Override
@@ -77,7 +76,6 @@ public class MteCached extends MteSwapTags {
         tagsOnlyInPage.or(BitSet.valueOf(Arrays.copyOfRange(saved, bitmapStart, saved.length)));
     }
 
-    /** The number of longs that hold one bit for each swap slot. */
     private int bitmapLongs() {
         return (env().geometry().slots() + Long.SIZE - 1) / Long.SIZE;
     }

@@ -14,7 +14,6 @@ import java.util.function.IntFunction;
  * every save replaces the previous one.
  */
 public class MteSaveAtUnmap extends MteSwapTags {
-    /** Whether every zeroed page also gets zero tags and {@code PG_mte_tagged}, even outside {@code VM_MTE} VMAs. */
     private final boolean scrub;
 
     /** Zeroes tags only for {@code VM_MTE} VMAs, as arm64 does. */
@@ -22,7 +21,6 @@ public class MteSaveAtUnmap extends MteSwapTags {
         this(/* scrub= */ false);
     }
 
-    /** @param scrub whether every zeroed page gets zero tags, even outside tagged VMAs */
     public MteSaveAtUnmap(boolean scrub) {
         this(scrub, MapTagStore::new);
     }
@@ -71,7 +69,7 @@ public class MteSaveAtUnmap extends MteSwapTags {
         return !env().tagged(pfn) || saveTags(pfn, slot);
     }
 
-    /** Saves the page's tags by slot. An untagged page has nothing to save, which counts as success. */
+    /** An untagged page has nothing to save, which counts as success. */
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
         return !env().tagged(pfn) || saveTags(pfn, slot);

@@ -20,10 +20,8 @@ import java.util.function.Consumer;
 public class MteSpilled extends MteSwapTags {
     private static final int MIN_READS_BETWEEN_SCANS = 8;
 
-    /** Slot reads until the next scan for unneeded prefetched tags. */
     private int readsLeft = MIN_READS_BETWEEN_SCANS;
 
-    /** The number of slots whose tags stayed prefetched after the last scan. */
     private int keptAtLastScan;
 
     /** Keeps one page's saved tags in memory. */
@@ -83,7 +81,6 @@ public class MteSpilled extends MteSwapTags {
         return super.save();
     }
 
-    /** Loads a snapshot of the saved tags, and then prefetches them for every slot with {@code SWAP_HAS_CACHE}. */
     @Override
     public void load(long[] saved) {
         super.load(saved);

@@ -32,13 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #swapInvalidatePage} removes them when the slot is freed.
  * </ol>
  *
- * <p>This class is the default implementation of the architecture's hooks. It keeps the tags in a
- * {@link SavedTagStore}. Its subclasses choose another store, or override a few methods, often to plant a bug
- * for the checker to find. {@code env()} gives access to the kernel's pages and slots.
- *
- * <p>{@code @Guarantee.By} promises something about a method, such as "saving does nothing for an untagged page". The
- * kernel's loops over many pages rely on the promise to skip calls. If a subclass overrides the method and does not
- * repeat the annotation, the promise is revoked, and the loops make those calls.
+ * <p>This is the default implementation of the architecture's hooks. Subclasses choose another {@link SavedTagStore},
+ * or override a few methods, often to plant a bug.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
     /** A slot's key in the store has the swap device in bits 58 to 63, and the offset on that device below. */
@@ -46,17 +41,15 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     private static final int MAX_DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
 
-    /** The snapshot of an empty store. */
     private static final long[] EMPTY_SNAPSHOT = {};
 
     private final IntFunction<? extends SavedTagStore> storeFactory;
     private @MonotonicNonNull SavedTagStore tagStore;
 
-    /** Receives tags read from the store. Allocated once, because {@link #swapRestore} must not allocate memory. */
+    /** Allocated once, because {@link #swapRestore} must not allocate memory. */
     @Scratch
     private byte[] restoreBuffer = new byte[0];
 
-    /** Scratch buffer for the tags that are being saved. */
     @Scratch
     private byte[] saveBuffer = new byte[0];
 
@@ -73,7 +66,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         this.storeFactory = storeFactory;
     }
 
-    /** The store for saved tags. */
     protected final SavedTagStore tagStore() {
         return tagStore != null ? tagStore : createStoreAndBuffers();
     }
@@ -125,7 +117,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     /** {@code mte_save_tags}: saves the page's tags for the slot. Returns false on failure. */
     protected boolean saveTags(@PfnNo int pfn, @SlotNo int slot) {
-        // The checker can make this allocation fail.
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
@@ -142,7 +133,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return false;
     }
 
-    /** Stores the slot's saved tags, replacing any older ones. */
     protected boolean putTags(@SlotNo int slot, byte[] tags) {
         return putAndCount(key(slot), tags);
     }
@@ -154,7 +144,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return stored;
     }
 
-    /** Adds the store's change in size to the count of the key's swap device. */
     private void updateDeviceCount(long key, int sizeBefore) {
         countByDevice[deviceOf(key)] += tagStore().size() - sizeBefore;
     }
@@ -212,13 +201,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         int first = env().geometry().firstSlot(type);
         // countByDevice is indexed by the device bits of a key. They equal type, unless a subclass overrides key().
         int device = deviceOf(key(Ids.slot(first)));
-        // Stop as soon as the device has no saved tags left.
         for (int i = 0; i < env().geometry().slotsPerDevice() && countByDevice[device] > 0; i++) {
             freeTags(Ids.slot(first + i));
         }
     }
 
-    /** Frees the slot's saved tags, if any. */
     protected final void freeTags(@SlotNo int slot) {
         long key = key(slot);
         int sizeBefore = tagStore().size();
@@ -249,7 +236,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return tagStore != null && tagStore.getEvenFromFile(key(slot), restoreBuffer) ? restoreBuffer : null;
     }
 
-    /** Tells the checker which tags a swap-in of the slot would restore. Returns false if none are saved. */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         byte[] tags = savedTags(slot);
@@ -294,8 +280,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     /**
-     * Writes the state for a snapshot of the kernel. For each slot with saved tags, in order, there is one long with
-     * the slot's number, and then the tags at eight bytes to a long.
+     * For each slot with saved tags, in order: one long with the slot's number, then the tags at eight bytes to a long.
      */
     @Override
     public long[] save() {
@@ -325,13 +310,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         }
         for (int at = 0; at < snapshot.length; at += longsPerEntry) {
             @SlotNo int slot = Ids.slot((int) snapshot[at]);
-            // saveBuffer is only borrowed here, as scratch space.
             BytesInLongs.unpack(snapshot, at + 1, saveBuffer);
             putAndCount(key(slot), saveBuffer);
         }
     }
 
-    /** One long for the slot's number, and the longs for its tags. */
     private int longsPerSnapshotEntry() {
         return 1 + BytesInLongs.longsFor(env().geometry().tagBytes());
     }

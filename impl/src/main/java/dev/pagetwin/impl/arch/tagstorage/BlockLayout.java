@@ -7,16 +7,14 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.Function;
 
 /**
- * Knows which frames can hold the MTE tags of which pages. These frames are grouped in <em>blocks</em>, each named by
- * its first PFN. A block stores the tags of a fixed range of data pages. Firmware describes the layout as a list of
- * {@link TagRegion}s, each of which pairs a range of data pages with its blocks. The layout never changes.
+ * Knows which blocks of tag storage hold the tags of which pages. The layout comes from firmware's {@link TagRegion}s,
+ * and never changes.
  */
 public final class BlockLayout {
     private static final int NO_REGION = -1;
 
     private final TagRegion[] regions;
 
-    /** For each region, the calculator of which blocks hold the tags of which pages. */
     private final BlockRange[] blockRanges;
 
     /** The index in {@link #regions} of each data frame, or {@link #NO_REGION}. Empty without dynamic tag storage. */
@@ -28,19 +26,16 @@ public final class BlockLayout {
     /** The block of each data page, which spares single pages the divisions. {@link Ids#NO_PFN} under a variant. */
     private final @PfnNo int[] blockOfPage;
 
-    /** A test of one block that holds tags of a range of pages. */
     public interface BlockTest {
-        /** Whether the block passes. {@code pagesInBlock} pages of the range have their tags in it. */
+        /** {@code pagesInBlock} pages of the range have their tags in the block. */
         boolean passes(@PfnNo int block, int pagesInBlock);
     }
 
-    /** An action on one block that holds tags of a range of pages. */
     interface BlockAction {
         /** {@code pagesInBlock} pages of the range have their tags in the block. */
         void apply(@PfnNo int block, int pagesInBlock);
     }
 
-    /** @param range creates the calculator of which blocks hold the tags of which pages of a region */
     BlockLayout(Geometry geometry, Function<TagRegion, BlockRange> range) {
         regions = geometry.regions().toArray(new TagRegion[0]);
         blockRanges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
@@ -71,12 +66,10 @@ public final class BlockLayout {
         }
     }
 
-    /** Whether some region has this frame as a data page. */
     boolean isDataPage(@PfnNo int pfn) {
         return regionOfFrame[pfn] != NO_REGION;
     }
 
-    /** The block that the frame lies in, or {@link Ids#NO_PFN}. */
     @PfnNo
     int blockAround(@PfnNo int frame) {
         return blockOfFrame[frame];
@@ -88,7 +81,6 @@ public final class BlockLayout {
         return pages == 1 ? blockOfPage[pfn] : Ids.NO_PFN;
     }
 
-    /** Whether the frame exists and lies in this block. */
     boolean isInBlock(int frame, @PfnNo int block) {
         return frame < blockOfFrame.length && blockOfFrame[frame] == block;
     }
@@ -103,7 +95,6 @@ public final class BlockLayout {
             if (regionIndex == NO_REGION) {
                 return false;
             }
-            // The part of the range that lies in this region.
             int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
             int pagesInRegion = Math.min(pfn + pages, regionEnd) - nextPage;
             BlockRange range = blockRanges[regionIndex];
@@ -129,7 +120,6 @@ public final class BlockLayout {
         return true;
     }
 
-    /** Applies an action to the blocks that {@link #allBlocksPass} would test. */
     void forEachBlock(@PfnNo int pfn, int pages, BlockAction action) {
         allBlocksPass(pfn, pages, (block, pagesInBlock) -> {
             action.apply(block, pagesInBlock);
@@ -143,8 +133,7 @@ public final class BlockLayout {
      */
     @PfnNo
     int nextBlock(@PfnNo int pfn, int pages, @PfnNo int after) {
-        // Skip the blocks up to and including "after", and stop at the next block. The two variables are arrays so that
-        // the lambda can assign to them.
+        // The two variables are arrays so that the lambda can assign to them.
         int[] found = {Ids.NO_PFN};
         boolean[] wantsNextBlock = {after == Ids.NO_PFN};
         allBlocksPass(pfn, pages, (block, pagesInBlock) -> {

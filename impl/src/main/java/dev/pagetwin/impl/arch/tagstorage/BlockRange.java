@@ -20,22 +20,18 @@ public class BlockRange {
         return region;
     }
 
-    /** The tag storage block of a data page. */
     protected final int block(long pfn) {
         return (int) ((pfn - region.memStart()) / region.span());
     }
 
-    /** The first tag storage block to reserve. */
     public final int first(int pfn) {
         return block(pfn);
     }
 
-    /** The number of tag storage blocks to reserve. */
     public int count(int pfn, int pages) {
         return block(pfn + pages - 1L) - first(pfn) + 1;
     }
 
-    /** The number of pages in the range whose tags are in this block. */
     public int users(int pfn, int pages, int block) {
         long off = (long) pfn - region.memStart();
         long from = Math.max(off, region.span() * block);
@@ -51,7 +47,6 @@ public class BlockRange {
                 && region.hasBlock(block(pfn + pages - 1L));
     }
 
-    /** The first PFN of a tag storage block. */
     public final int start(int block) {
         return region.tagStart() + block * region.block();
     }

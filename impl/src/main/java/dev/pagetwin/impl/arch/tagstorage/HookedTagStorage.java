@@ -17,16 +17,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lets a <em>design</em> decide when memory holds MTE tags and when it holds data. A design is code that someone has
- * written to be tested by pagetwin. Here, it implements {@link TagStorageHooks}.
+ * Lets a design with {@link TagStorageHooks} decide when memory holds MTE tags and when it holds data.
  *
- * <p>Tag storage is the memory in which hardware keeps MTE tags. It is divided into <em>blocks</em>, each named by its
- * first PFN. A block holds either the tags of a fixed range of pages, or ordinary data. The <em>users</em> of a block
- * are the pages whose tags are in it.
- *
- * <p>The design <em>takes</em> a block from the page allocator before tags go into it, and <em>releases</em> it
- * afterwards, both through the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of
- * each block, so that the design can be checked: it must hold every block that has users, and must not leak the others.
+ * <p>The design takes a block from the page allocator before tags go into it, and releases it afterwards, both through
+ * the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of each block, so that the
+ * design can be checked: it must hold every block that has users, and must not leak the others.
  *
  * <p>The design's hooks are called at these points in the life of a block:
  *
@@ -53,15 +48,14 @@ public final class HookedTagStorage extends TagStorage {
     private final byte[] taken;
 
     /**
-     * The blocks whose cached data the design invalidated at boot, in its {@code attach} hook. The checker hears of
-     * such hardware events through a listener, but at boot there is no listener yet.
+     * The blocks whose cached data the design invalidated in its {@code attach} hook. At boot there is no listener yet
+     * to hear of it.
      */
     private final BitSet invalidatedAtBoot = new BitSet();
 
     /**
      * The caller must then pass the result of {@link #newEnv} to the design's {@code attach} hook.
      *
-     * @param policy when blocks are set aside for tags: on demand, while a tagged VMA exists, or from boot
      * @param designClass the class that is inspected to see whether the design has a {@code reclaim} hook
      */
     public HookedTagStorage(
@@ -83,7 +77,6 @@ public final class HookedTagStorage extends TagStorage {
         return taken[block] != 0;
     }
 
-    /** The services for the design. */
     public TagStorageEnv newEnv() {
         return new Env();
     }
@@ -96,7 +89,6 @@ public final class HookedTagStorage extends TagStorage {
         invalidatedAtBoot.clear();
     }
 
-    /** Reserves tag storage for a new folio, but only if the design wants that done at allocation. */
     @Override
     public void tryReserve(@PfnNo int head) {
         if (isDynamic() && design.reservesAtAllocation(head, frames.pages(head))) {
@@ -104,7 +96,6 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    /** Calls the design to take the blocks of these pages, and then flags the pages as having tag storage. */
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
@@ -123,7 +114,6 @@ public final class HookedTagStorage extends TagStorage {
         super.free(head, pages);
     }
 
-    /** If the frame lies in a block that the design still holds, asks the design to release that block. */
     @Override
     public void beforeAllocation(@PfnNo int frame) {
         if (isStorageFrame(frame) && isTaken(blockAround(frame))) {
@@ -131,7 +121,6 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    /** If the design has a {@code reclaim} hook, asks it to release each block without users. Reports any it keeps. */
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
         if (!hasReclaimHook) {
@@ -164,7 +153,7 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     protected void invalidateTags(@PfnNo int pfn) {}
 
-    /** The number of pages whose tags are in the block. That is 0 if the design has not taken the block. */
+    /** 0 if the design has not taken the block. */
     @Override
     public int users(@PfnNo int block) {
         return isTaken(block) ? super.users(block) : 0;
@@ -175,7 +164,6 @@ public final class HookedTagStorage extends TagStorage {
         return super.users(block) == 0;
     }
 
-    /** Also reports each block that the design has taken, and should have released by now. */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
@@ -207,18 +195,14 @@ public final class HookedTagStorage extends TagStorage {
         in.get(taken);
     }
 
-    /** The services that the design calls. Each checks its argument, so that a wrong call is reported at once. */
+    /** Each service checks its argument, so that a wrong call is reported at once. */
     private final class Env implements TagStorageEnv {
         @Override
         public Geometry geometry() {
             return geometry;
         }
 
-        /**
-         * The block that stores this page's tags. A region is a range of data pages, together with their blocks.
-         *
-         * @throws IllegalArgumentException if the frame is not a data page of a tag storage region
-         */
+        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public @PfnNo int blockOf(@PfnNo int pfn) {
             for (TagRegion region : geometry.regions()) {
@@ -259,11 +243,7 @@ public final class HookedTagStorage extends TagStorage {
             reportReleased(block);
         }
 
-        /**
-         * Discards the block's cached data.
-         *
-         * @throws IllegalArgumentException if the frame is not the first of a tag storage block
-         */
+        /** @throws IllegalArgumentException if the frame is not the first of a tag storage block */
         @Override
         public void invalidateData(@PfnNo int block) {
             checkBlock(block);
@@ -275,11 +255,7 @@ public final class HookedTagStorage extends TagStorage {
             }
         }
 
-        /**
-         * Discards the page's cached tags.
-         *
-         * @throws IllegalArgumentException if the frame is not a data page of a tag storage region
-         */
+        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));

@@ -5,9 +5,8 @@ import java.util.Arrays;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
- * Writes and reads the part of a snapshot that has the <em>parked</em> tags of {@link TagStorage}: the tags of pages
- * that have no tag storage yet. Each frame has one entry: a byte that is 1 if the frame has parked tags, and then
- * {@code tagBytes} bytes for those tags.
+ * The parked tags of {@link TagStorage} in a snapshot. Each frame has one entry: a byte that is 1 if the frame has
+ * parked tags, and then {@code tagBytes} bytes for those tags.
  */
 final class ParkedTagsSnapshot {
     private ParkedTagsSnapshot() {}

@@ -7,9 +7,8 @@ import dev.pagetwin.impl.TagRegion;
  * that lends arm64's tag storage to the page allocator. The series' mistakes are reproduced on purpose. Each nested
  * class is one version of the series.
  *
- * <p>A <em>tag page</em> stores the MTE tags of {@code region().ratio()} data pages. Tag pages are reserved in
- * <em>blocks</em> of {@code region().block()} pages. A <em>region</em> is a range of data pages together with their
- * blocks, which are numbered from 0.
+ * <p>A tag page stores the MTE tags of {@code region().ratio()} data pages. Tag pages are reserved in blocks of
+ * {@code region().block()} pages.
  *
  * <p>For example, take 32 data pages per tag page, and 2 tag pages per block. Then 128 data pages need 4 tag pages,
  * which are 2 blocks. {@link V2} reserves 4 blocks, {@link Reply} reserves 2, and {@link V3} only 1.
@@ -19,25 +18,19 @@ public abstract class RfcBlockRange extends BlockRange {
         super(region);
     }
 
-    /** The number of tag pages for this many aligned data pages. */
     protected final int tagPages(int pages) {
         return Math.max(pages / region().ratio(), 1);
     }
 
-    /**
-     * The number of blocks to reserve. The series computes it from the size of the range alone, and ignores the PFN.
-     */
+    /** The series computes the number of blocks from the size of the range alone, and ignores the PFN. */
     @Override
     public final int count(int pfn, int pages) {
         return count(pages);
     }
 
-    /** The number of tag storage blocks to reserve for 2^order pages. */
     protected abstract int count(int pages);
 
-    /**
-     * The number of references that the range takes on a block. The series takes equally many on each reserved block.
-     */
+    /** The series takes equally many references on each reserved block. */
     @Override
     public final int users(int pfn, int pages, int block) {
         int firstBlock = first(pfn);
@@ -46,9 +39,7 @@ public abstract class RfcBlockRange extends BlockRange {
         return reserved ? (int) Math.min(pages, dataPagesPerBlock) : 0;
     }
 
-    /**
-     * Whether the range lies in the region. Like {@code tag_storage_find_block}, checks only its first page and block.
-     */
+    /** Like {@code tag_storage_find_block}, checks only the range's first page and block. */
     @Override
     public final boolean fits(int pfn, int pages) {
         return region().holds(pfn) && region().hasBlock(first(pfn));

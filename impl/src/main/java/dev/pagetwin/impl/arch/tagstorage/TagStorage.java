@@ -38,24 +38,16 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *
  * <p>A page may get tags before it has storage. Those tags are <em>parked</em> in a map by PFN, until the page gets
  * storage or is freed.
- *
- * <p>This class is the standard behaviour. Subclasses override its methods, to model other schemes or bugs.
  */
 public class TagStorage {
-    /** The kernel's page frames. */
     protected final Frames frames;
 
     final BlockLayout layout;
     private final boolean isDynamic;
 
-    /**
-     * Which blocks are set aside for tags, and when. {@code ON_DEMAND}: each block once a page needs it.
-     * {@code WHEN_TAGGED}: all blocks while any {@code VM_MTE} VMA exists. {@code ALWAYS}: all blocks from boot, so
-     * pages need no reservation.
-     */
     private final Claim policy;
 
-    /** The size in bytes of one page's <em>packed</em> tags, which are stored two to a byte. */
+    /** The size of one page's tags, packed two to a byte. */
     private final int tagBytes;
 
     /** The number of users of each block, indexed by its first PFN. */
@@ -64,24 +56,20 @@ public class TagStorage {
     /** 1 at the first PFN of each block that a page fault has begun to reserve. */
     private final byte[] beingReserved;
 
-    /** The packed tags of pages without storage, by PFN. */
     private final IntObjectHashMap<byte[]> parkedTagsByPfn = new IntObjectHashMap<>();
 
     /**
-     * The checker's observer, or null. It is told of cache maintenance, and of each block that changes between data and
-     * tags, and checks that these events come in a safe order.
+     * The checker's observer, which checks that cache maintenance and changes between data and tags come in a safe
+     * order.
      */
     private @Nullable HardwareListener listener;
 
-    /** Whether the running code is in atomic context, and so must not sleep. */
     private boolean inAtomicContext;
 
-    /** Tag storage with the standard calculation of which blocks a page needs. */
     public TagStorage(Geometry geometry, Claim policy, Frames frames) {
         this(geometry, policy, frames, BlockRange::new);
     }
 
-    /** @param range creates the calculator of which blocks hold the tags of which pages of a region */
     public TagStorage(Geometry geometry, Claim policy, Frames frames, Function<TagRegion, BlockRange> range) {
         this.frames = frames;
         this.policy = policy;
@@ -103,7 +91,6 @@ public class TagStorage {
 
     // ---- queries
 
-    /** Whether the machine has tag storage that may be reused for data. */
     public boolean isDynamic() {
         return isDynamic;
     }
@@ -113,7 +100,6 @@ public class TagStorage {
         return !isDynamic() || layout.isDataPage(pfn);
     }
 
-    /** Whether every page of the folio is {@link #taggable}. */
     public boolean folioTaggable(@PfnNo int pfn) {
         for (int i = 0; i < frames.pages(pfn); i++) {
             if (!taggable(Ids.pfn(frames.head(pfn) + i))) {
@@ -123,7 +109,6 @@ public class TagStorage {
         return true;
     }
 
-    /** Whether the frame is tag storage. */
     public boolean isStorageFrame(@PfnNo int frame) {
         return isDynamic() && layout.blockAround(frame) != Ids.NO_PFN;
     }
@@ -171,14 +156,11 @@ public class TagStorage {
         return users[block];
     }
 
-    /** The block that a frame of tag storage lies in, or {@link Ids#NO_PFN}. */
     public @PfnNo int blockAround(@PfnNo int frame) {
         return isDynamic() ? layout.blockAround(frame) : Ids.NO_PFN;
     }
 
-    /** Whether no frame of a block holds data. */
     public boolean empty(@PfnNo int block) {
-        // Walk from the first frame of the block for as long as the frames belong to this block.
         int frame = block;
         do {
             if (!frames.isFree(Ids.pfn(frame))) {
@@ -189,10 +171,7 @@ public class TagStorage {
         return true;
     }
 
-    /**
-     * Tests, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. Stops and returns false
-     * if a block fails the test, or if a page has no block.
-     */
+    /** Tests the blocks in order. Returns false if one fails the test, or if a page has no block. */
     protected final boolean allBlocksPass(@PfnNo int pfn, int pages, BlockLayout.BlockTest test) {
         return layout.allBlocksPass(pfn, pages, test);
     }
@@ -214,7 +193,6 @@ public class TagStorage {
         setReserved(head, pages);
     }
 
-    /** Whether each block of these pages holds tags already, or is free and not being reserved. */
     public boolean canReserveNow(@PfnNo int head, int pages) {
         @PfnNo int sole = layout.soleBlock(head, pages);
         return sole == Ids.NO_PFN
@@ -222,18 +200,15 @@ public class TagStorage {
                 : canAddUsersNow(sole);
     }
 
-    /** Whether the block holds tags already, or is free and not being reserved. */
     private boolean canAddUsersNow(@PfnNo int block) {
         return users[block] > 0 || (beingReserved[block] == 0 && empty(block));
     }
 
-    /** Starts reserving the blocks of the folio around this page. */
     public void beginReservation(@PfnNo int pfn) {
         mightSleep();
         markBeingReserved(pfn, true);
     }
 
-    /** Sets or clears the mark on each block of the folio around this page. */
     private void markBeingReserved(@PfnNo int pfn, boolean value) {
         byte mark = (byte) (value ? 1 : 0);
         layout.forEachBlock(frames.head(pfn), frames.pages(pfn), (block, pagesInBlock) -> beingReserved[block] = mark);
@@ -266,7 +241,7 @@ public class TagStorage {
         markBeingReserved(pfn, false);
     }
 
-    /** Counts more pages as users of a block. If the block had no user, it first changes from data to tags. */
+    /** A block that had no user first changes from data to tags. */
     protected void addUsers(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
@@ -274,13 +249,11 @@ public class TagStorage {
         users[block] += addedUsers;
     }
 
-    /** Prepares a block that is about to get its first user: discards its cached data, and tells the listener. */
     protected void switchToTags(@PfnNo int block) {
         invalidateData(block);
         reportReserved(block);
     }
 
-    /** Reports that tags may now be written to a block. */
     protected final void reportReserved(@PfnNo int block) {
         if (listener != null) {
             listener.blockReserved(block);
@@ -298,7 +271,6 @@ public class TagStorage {
         }
     }
 
-    /** Flags the pages as having tag storage. */
     protected void setReserved(@PfnNo int head, int pages) {
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), true);
@@ -332,15 +304,12 @@ public class TagStorage {
         }
     }
 
-    /**
-     * Whether freeing these pages must release tag storage. The pages were allocated together, so the first page's flag
-     * stands for all of them.
-     */
+    /** The pages were allocated together, so the first page's flag stands for all of them. */
     protected boolean mustReleaseStorage(@PfnNo int head, int pages) {
         return frames.reserved(head);
     }
 
-    /** Removes users from a block. When its last user is gone, the block goes back to the page allocator. */
+    /** When its last user is gone, the block goes back to the page allocator. */
     protected void removeUsers(@PfnNo int block, int removedUsers) {
         users[block] -= removedUsers;
         if (users[block] == 0) {
@@ -348,7 +317,6 @@ public class TagStorage {
         }
     }
 
-    /** Called when a block has lost its last user. */
     protected void switchToData(@PfnNo int block) {
         reportReleased(block);
         // Once the block holds data, it may have dirty cache lines. Report such a write at once, whether or not one
@@ -359,7 +327,6 @@ public class TagStorage {
         }
     }
 
-    /** Reports that the page allocator may now hand a block out for data. */
     protected final void reportReleased(@PfnNo int block) {
         if (listener != null) {
             listener.blockReleased(block);
@@ -392,17 +359,14 @@ public class TagStorage {
 
     // ---- parked tags
 
-    /** Whether the page has {@code PG_mte_tagged} or parked tags. */
     public boolean hasTags(@PfnNo int pfn) {
         return frames.tagged(pfn) || isParked(pfn);
     }
 
-    /** Whether the page's tags are parked, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
         return parkedTagsByPfn.notEmpty() && parkedTagsByPfn.containsKey(pfn);
     }
 
-    /** The parked tags of the page, or null. */
     public byte @Nullable [] parkedTags(@PfnNo int pfn) {
         return parkedTagsByPfn.isEmpty() ? null : parkedTagsByPfn.get(pfn);
     }
@@ -412,14 +376,12 @@ public class TagStorage {
         parkedTagsByPfn.put(pfn, packed.clone());
     }
 
-    /** Frees the parked tags of a page that is being freed. */
     protected void freeParkedTags(@PfnNo int pfn) {
         if (parkedTagsByPfn.notEmpty()) {
             parkedTagsByPfn.remove(pfn);
         }
     }
 
-    /** Restores the parked tags of a page that now has tag storage. */
     protected void restoreParkedTags(@PfnNo int pfn) {
         byte[] packed = parkedTagsByPfn.remove(pfn);
         if (packed != null) {
@@ -432,7 +394,6 @@ public class TagStorage {
 
     // ---- atomic context
 
-    /** Enters or leaves atomic context. */
     public void setAtomic(boolean value) {
         inAtomicContext = value;
     }
@@ -447,8 +408,8 @@ public class TagStorage {
     // ---- checker queries
 
     /**
-     * Passes {@code report} a description of each leak. Parked tags have leaked if their page is free, or has tag
-     * storage by now, because they should then have been freed or restored.
+     * Parked tags have leaked if their page is free, or has tag storage by now, because they should then have been
+     * freed or restored.
      */
     public void leakedTags(Consumer<String> report) {
         for (int pfn : parkedTagsByPfn.keySet().toSortedArray()) {
@@ -459,7 +420,6 @@ public class TagStorage {
         }
     }
 
-    /** Whether any tag storage block is being reserved. */
     public boolean anyBeingReserved() {
         for (byte flag : beingReserved) {
             if (flag != 0) {

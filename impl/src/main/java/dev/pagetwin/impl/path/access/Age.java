@@ -14,16 +14,8 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Page aging: the steps that set and clear the access flag of a PTE. A PTE with the flag is <em>young</em>, and one
- * without it is <em>old</em>. Hardware sets the flag on an access, and reclaim and {@code MADV_COLD} clear it.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}): {@code k.mms} has the VMAs and page tables, and {@code k.frames} the pages. A <em>guard</em>
- * returns the reason why a step cannot run now, or null if it can.
- */
+/** Page aging. Hardware sets a PTE's access flag on an access, and reclaim and {@code MADV_COLD} clear it. */
 public class Age extends KernelPath {
-    /** Finds runs of consecutive PTEs that map one folio. */
     private final PteBatches batches;
 
     public Age(Core k) {
@@ -60,7 +52,6 @@ public class Age extends KernelPath {
         while (next < k.geometry.vas()) {
             @VpnNo int address = Ids.vpn(next);
             if (mapsFolio(mm, address, head)) {
-                // Age a run of consecutive PTEs of the folio at once.
                 int count = batches.batchLength(mm, address, k.mms.lastVa(), /* compareWriteBit= */ false);
                 k.mms.tables().clearFlushYoungAll(mm, address, count);
                 next += count;
@@ -73,7 +64,6 @@ public class Age extends KernelPath {
 
     /** Requires that every PTE that maps the folio can be aged now, and that none lies in an mlocked VMA. */
     private @Nullable Rejection canAgeEveryPte(int mm, @PfnNo int head) {
-        // geometry.vas() is the number of pages in an address space.
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int va = Ids.vpn(i);
             if (mapsFolio(mm, va, head)) {
@@ -89,7 +79,6 @@ public class Age extends KernelPath {
         return null;
     }
 
-    /** Whether the PTE maps a page of the folio that begins at {@code head}. */
     private boolean mapsFolio(int mm, @VpnNo int va, @PfnNo int head) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == head;
@@ -119,10 +108,7 @@ public class Age extends KernelPath {
         return isSoleMapper && anyYoung(mm, va, pages) ? clearYoung(mm, va, pages) : ResultCode.OK;
     }
 
-    /**
-     * Whether a store can be simulated in the middle of the aging. That needs contpte, in which a block of PTEs shares
-     * one TLB entry, and a CPU that marks PTEs dirty in hardware.
-     */
+    /** A store in the middle of the aging needs contpte, and a CPU that marks PTEs dirty in hardware. */
     private boolean canSimulateRace() {
         PageTables tables = k.mms.tables();
         boolean hardwareDirtiesBlocks = tables.folds() && tables.cpu().managesDirty();
@@ -130,7 +116,6 @@ public class Age extends KernelPath {
         return hardwareDirtiesBlocks && !tables.isRacing();
     }
 
-    /** Ages the PTEs, while another CPU stores to {@code va} just before the first write to its PTE. */
     private long clearYoungDuringStore(int mm, @VpnNo int va, int pages) {
         OtherCpu writer =
                 OtherCpu.of(k.mms.tables(), RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);

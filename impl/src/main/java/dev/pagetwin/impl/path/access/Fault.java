@@ -19,11 +19,7 @@ public class Fault extends KernelPath {
         super(k);
     }
 
-    /**
-     * Handles the fault.
-     *
-     * @param pfn the free frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail
-     */
+    /** @param pfn the free frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail */
     public long fault(int mm, @VpnNo int va, boolean write, @PfnNo int pfn) {
         Rejection rejection = guard(mm, va, write, pfn);
         if (rejection != null) {

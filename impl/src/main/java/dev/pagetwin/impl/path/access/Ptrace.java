@@ -12,22 +12,16 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code access_remote_tags}: a debugger reads and writes the memory tags of another process. Each access concerns one
- * <em>granule</em>, the part of a page that one tag covers.
+ * {@code access_remote_tags}: a debugger reads and writes the tags of another process.
  *
- * <p>A write takes two atomic steps: {@link #poke} stores the tag and keeps a reference on the page, and {@link
- * #finish} dirties the page under its lock. In between, {@code k.calls} remembers the page.
- *
- * <p>{@code mm} is the number of the traced address space, and {@code va} a virtual page number. {@code k} is the
- * kernel's state ({@link Core}). A method that returns a {@code Rejection} returns the reason why a step cannot run
- * now, or null if it can. The protected methods exist so that a subclass can override one with a deliberate bug.
+ * <p>A write takes two atomic steps: {@link #poke} stores the tag and keeps a reference on the page, and
+ * {@link #finish} dirties the page under its lock.
  */
 public class Ptrace extends KernelPath {
     public Ptrace(Core k) {
         super(k);
     }
 
-    /** Requires that a fault could begin at the address, and that its PTE maps an ordinary page or the zero page. */
     private @Nullable Rejection requireMapped(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -58,16 +52,13 @@ public class Ptrace extends KernelPath {
         return ResultCode.value(PteCodec.isZero(pte) ? 0 : tag(PteCodec.pfn(pte), granule));
     }
 
-    /**
-     * Requires that the page has <em>tag storage</em>, the memory in which hardware keeps its tags, because ptrace
-     * reads that memory directly. Some kernels reserve it for a page only on demand.
-     */
+    /** ptrace reads tag storage directly, and some kernels reserve it for a page only on demand. */
     protected @Nullable Rejection requireTagStorage(long pte) {
         boolean hasStorage = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
         return hasStorage ? null : Rejection.NO_STORAGE;
     }
 
-    /** The granule's tag. Returns 0 if the page lacks {@code PG_mte_tagged}, because its stored tags are then stale. */
+    /** 0 if the page lacks {@code PG_mte_tagged}, because its stored tags are then stale. */
     private int tag(@PfnNo int pfn, int granule) {
         return k.storage.hasTags(pfn) ? k.frames.tag(pfn, granule) : 0;
     }
@@ -89,7 +80,6 @@ public class Ptrace extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.frames.setTag(pfn, granule, tag);
-        // Record the call in progress and its page, for finish().
         k.calls.recordTagPoke(mm, pfn);
         return ResultCode.OK;
     }

@@ -18,35 +18,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code do_wp_page}: a write fault on a read-only PTE of a writable VMA. If the process is the page's only owner,
  * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
  * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
- *
- * <p>For example, after a fork, parent and child map one page read-only. If the child writes first, its fault runs
- * {@code copy} and {@code map}. The parent is then the only owner, so its write fault runs {@code reuse}.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist for the subclass {@code Unshare}, and for subclasses with a
- * deliberate bug, which the checker must then find.
  */
 public class Cow extends KernelPath {
     public Cow(Core k) {
         super(k);
     }
 
-    /** Requires a read-only, present PTE, not a PMD mapping, in a writable VMA. */
     public @Nullable Rejection guard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -113,8 +90,8 @@ public class Cow extends KernelPath {
     // ---- copy
 
     /**
-     * The first half of {@code wp_page_copy}: allocates a page and copies the mapped page to it. The fault then holds a
-     * reference on both pages until {@link #map}. Fails with ENOMEM if the allocation fails.
+     * The first half of {@code wp_page_copy}: allocates a page and copies the mapped page to it. Fails with ENOMEM if
+     * the allocation fails.
      *
      * @param to the frame for the copy, or {@link Ids#NO_PFN} if its allocation fails
      * @param busy whether to act as if another thread held a brief extra reference to the page, which prevents reuse
@@ -140,20 +117,18 @@ public class Cow extends KernelPath {
         k.frames.get(from);
         k.pages.alloc(to, /* zero= */ false, isVmaTagged);
         copyPage(to, from, isVmaTagged);
-        // Record the fault in progress and its two pages, for map().
         k.calls.recordCowFault(mm, va, from, to, unshares());
         return ResultCode.OK;
     }
 
     /**
      * Whether the fault has {@code FAULT_FLAG_UNSHARE}: it needs a private copy in order to pin it, but does not write.
-     * False for a write fault. The subclass {@code Unshare} returns true.
      */
     protected boolean unshares() {
         return false;
     }
 
-    /** {@code copy_user_highpage}: copies the data, then the tags. {@code tagged} is whether the VMA has tags. */
+    /** {@code copy_user_highpage}: copies the data, then the tags. */
     protected void copyPage(@PfnNo int to, @PfnNo int from, boolean tagged) {
         k.frames.setData(to, k.frames.data(from));
         copyTags(to, from, tagged);
@@ -179,7 +154,6 @@ public class Cow extends KernelPath {
         if (unchanged) {
             replace(mm, va, pte, from, to);
         } else {
-            // Drop the only reference to the copy, which frees it.
             k.release.put(to);
         }
         k.release.put(from);
@@ -187,12 +161,11 @@ public class Cow extends KernelPath {
         return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Rechecks under the page table lock that the PTE still maps the source page read-only. */
     protected boolean stillMapsSourceReadOnly(long pte, @PfnNo int from) {
         return PteCodec.isPresent(pte) && PteCodec.pfn(pte) == from && PteCodec.prot(pte) == Prot.RO;
     }
 
-    /** Maps the copy in place of the source page. The fault's reference on the copy becomes the PTE's reference. */
+    /** The fault's reference on the copy becomes the PTE's reference. */
     protected void replace(int mm, @VpnNo int va, long pte, @PfnNo int from, @PfnNo int to) {
         boolean unshare = k.calls.isUnshareFault(mm);
         byte vma = k.mms.vma(mm, va);

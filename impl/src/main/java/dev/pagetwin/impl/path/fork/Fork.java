@@ -16,26 +16,13 @@ import dev.pagetwin.spec.id.ZapReason;
 
 /**
  * The fork system call ({@code dup_mmap} and {@code copy_pte_range}). The step {@link #fork} creates the child and
- * copies the VMAs at once. Each {@link #copyPte} then copies one non-empty PTE or PMD. Other threads may run between
- * these steps. Meanwhile, {@code k.calls} remembers the child and the address of the next PTE.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * {@code k.mms} has the VMAs and page tables. {@code k.arch} is the architecture's code for memory tags, which is told
- * about each PTE that the child gets.
- *
- * <p>A <em>step</em> is one atomic operation. If a precondition does not hold, the step is <em>rejected</em>, and
- * changes nothing. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * copies the VMAs at once. Each {@link #copyPte} then copies one non-empty PTE or PMD.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
         super(k);
     }
 
-    /**
-     * Creates the address space {@code child} with the VMAs of {@code mm}, except those with {@code VM_DONTCOPY}, and
-     * finds the first PTE to copy.
-     */
     public long fork(int mm, int child) {
         Rejection rejection = k.guards.canBeginCall(mm);
         if (rejection != null) {
@@ -51,10 +38,7 @@ public class Fork extends KernelPath {
         return ResultCode.OK;
     }
 
-    /**
-     * Finds the next PTE that fork must copy, at the address {@code from} or later, and records it in {@code k.calls}.
-     * Ends the fork if there is no such PTE.
-     */
+    /** Records the next PTE to copy, at {@code from} or later, or ends the fork if there is none. */
     public void proceed(int mm, int child, int from) {
         @VpnNo int next = k.mms.firstPopulated(mm, from, k.mms.lastVa());
         while (next != Ids.NO_VPN && !copiesPtesAt(mm, next)) {
@@ -99,7 +83,6 @@ public class Fork extends KernelPath {
             return ResultCode.rejected(Rejection.PINNED);
         }
         if (swapped) {
-            // The child's swap entry raises the slot's swap count. The fork fails if that is impossible.
             if (dupFails) {
                 return abort(mm, child);
             }
@@ -116,7 +99,6 @@ public class Fork extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Shares a transparent huge page (THP) with the child, and finds the next PTE to copy. */
     private void copyPmd(int mm, int child, @VpnNo int va) {
         int pages = k.mms.pages(mm, va);
         if (k.pmd.copy(mm, child, va)) {
@@ -135,7 +117,6 @@ public class Fork extends KernelPath {
         return k.mapping.isExclusiveAndPinned(pfn);
     }
 
-    /** Ends a fork that has run out of memory, and starts to tear down the child. */
     protected long abort(int mm, int child) {
         k.calls.end(mm);
         k.zap.begin(child, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);
@@ -147,7 +128,6 @@ public class Fork extends KernelPath {
         k.swap.duplicate(slot);
     }
 
-    /** Copies a swap entry and clears its exclusive bit in parent and child. */
     protected void copySwap(int mm, int child, @VpnNo int va, long pte) {
         long shared = PteCodec.swapShared(pte);
         setParentPte(mm, va, shared);
@@ -155,7 +135,6 @@ public class Fork extends KernelPath {
         k.arch.copyPte(mm, child, va, shared);
     }
 
-    /** Writes the parent's non-exclusive swap entry. */
     protected void setParentPte(int mm, @VpnNo int va, long shared) {
         k.mms.setPte(mm, va, shared);
     }
@@ -165,12 +144,10 @@ public class Fork extends KernelPath {
         long shared = wrprotect(pte);
         k.frames.get(pfn);
         clearExclusive(pfn);
-        // The parent's PTE needs a change only if it was writable.
         if (shared != pte) {
             k.mms.tables().wrprotectAll(mm, va, /* count= */ 1);
         }
         long childPte = PteCodec.mkYoung(shared);
-        // map raises the page's mapcount, and installs the child's PTE.
         k.mapping.map(child, va, childPte);
         k.arch.copyPte(mm, child, va, childPte);
     }
@@ -179,7 +156,6 @@ public class Fork extends KernelPath {
         k.frames.setAnonExclusive(pfn, false);
     }
 
-    /** Copies a migration entry and makes it read-only and non-exclusive in parent and child. */
     protected void copyMigration(int mm, int child, @VpnNo int va, long pte) {
         long shared = PteCodec.migrationShared(pte);
         k.mms.setPte(mm, va, shared);

@@ -13,10 +13,6 @@ import dev.pagetwin.spec.id.VpnNo;
 /**
  * The step of a fork that handles a pinned page ({@code copy_present_page}). Such a page cannot be shared
  * copy-on-write, so the child gets its own copy at once. The parent's PTE stays as it is.
- *
- * <p>{@link Fork} handles all other PTEs, one in each step. {@code k} is the kernel's state ({@link Core}), in which
- * {@code k.calls} remembers the child and the address of the next PTE. A step is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold.
  */
 public class ForkCopy extends Fork {
     public ForkCopy(Core k) {
@@ -26,7 +22,6 @@ public class ForkCopy extends Fork {
     /**
      * Copies the page of the parent's next PTE, and maps the copy in the child.
      *
-     * @param mm the number of the parent's address space
      * @param to the frame for the copy, or {@link Ids#NO_PFN} to make the allocation, and so the fork, fail with ENOMEM
      */
     public long forkCopy(int mm, @PfnNo int to) {
@@ -58,19 +53,17 @@ public class ForkCopy extends Fork {
         @PfnNo int from = PteCodec.pfn(pte);
         k.pages.alloc(to, /* zero= */ false, isVmaTagged);
         k.frames.setData(to, k.frames.data(from));
-        // Fork holds the page table locks, so the architecture's code that copies the tags must not sleep. Record that
-        // it runs in atomic context.
+        // Fork holds the page table locks, so the design's copy of the tags must not sleep.
         k.storage.setAtomic(true);
         copyTags(to, from, isVmaTagged);
         k.storage.setAtomic(false);
         long childPte = PteCodec.present(to, VmaFlags.prot(vmaFlags), isVmaTagged, /* dirty= */ true);
         k.mapping.mapNew(child, va, childPte);
-        // Advance the fork to the next PTE, or end it if none is left.
         proceed(mm, child, va + 1);
         return ResultCode.OK;
     }
 
-    /** Lets the architecture copy the tags ({@code copy_user_highpage}). {@code tagged} is whether the VMA has tags. */
+    /** Lets the architecture copy the tags ({@code copy_user_highpage}). */
     protected void copyTags(@PfnNo int to, @PfnNo int from, boolean tagged) {
         k.arch.copyUserHighpage(to, from, tagged);
     }

@@ -16,31 +16,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Kernel same-page merging ({@code try_to_merge_one_page}), in two steps. {@link #protect} write-protects a page, so
  * that its content cannot change. {@link #merge} then replaces it with another protected page of equal content, or
  * {@link #mergeZero} with the zero page.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Ksm extends KernelPath {
     public Ksm(Core k) {
         super(k);
     }
 
-    /** Requires a present PTE that maps an order-0 page in a private VMA. */
     private @Nullable Rejection requireSmallPrivatePage(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection != null) {
@@ -53,10 +34,7 @@ public class Ksm extends KernelPath {
         return k.frames.large(PteCodec.pfn(pte)) ? Rejection.LARGE : null;
     }
 
-    /**
-     * Whether the page can compare equal to another page. That is false for a page with memory tags: on arm64,
-     * {@code memcmp_pages} reports a tagged page as different from every other page.
-     */
+    /** On arm64, {@code memcmp_pages} reports a tagged page as different from every other page. */
     protected boolean comparable(@PfnNo int pfn) {
         return !k.storage.hasTags(pfn);
     }
@@ -91,7 +69,6 @@ public class Ksm extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether the page has references other than its PTEs and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? 1 : 0;
         return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + swapCacheReferences;
@@ -114,9 +91,6 @@ public class Ksm extends KernelPath {
         return ResultCode.OK;
     }
 
-    /**
-     * Requires two different, unlocked KSM pages with equal data and without tags. {@code to} must be mapped somewhere.
-     */
     private @Nullable Rejection mergeGuard(int mm, @VpnNo int va, @PfnNo int to) {
         Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {
@@ -154,12 +128,10 @@ public class Ksm extends KernelPath {
         return k.frames.ksm(pfn);
     }
 
-    /** Takes a reference on the KSM page for the new mapping. */
     protected void takeReference(@PfnNo int pfn) {
         k.frames.get(pfn);
     }
 
-    /** Passes the old PTE's dirty bit on to its page, and drops the PTE's mapping and reference. */
     protected void dropOldMapping(long pte) {
         k.release.keepDirty(pte, PteCodec.pfn(pte));
         k.release.unmap(PteCodec.pfn(pte));
@@ -192,7 +164,6 @@ public class Ksm extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether the page is filled with zeroes and untagged. */
     protected boolean likeZeroPage(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0 && comparable(pfn);
     }

@@ -13,25 +13,15 @@ import dev.pagetwin.spec.id.ZapReason;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Pins a user page, so that a device can access it.
- *
- * <p>On some machines, the RAM that is meant to hold memory tags (<em>tag storage</em>) can be lent out for ordinary
- * pages. To take it back, the kernel must migrate those pages away. So they cannot be pinned for the long term.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}). A {@code Rejection} is the reason why a page cannot be pinned now, and null means that it can.
- * The protected methods exist so that a subclass can override one with a deliberate bug.
+ * Pins a user page, so that a device can access it. A page in lent tag storage cannot be pinned for the long term,
+ * because the kernel must migrate it away to take the storage back.
  */
 public class Pin extends KernelPath {
     public Pin(Core k) {
         super(k);
     }
 
-    /**
-     * {@code pin_user_pages_fast} with {@code FOLL_LONGTERM}: takes a long-term pin.
-     *
-     * @param write whether the device may write to the page
-     */
+    /** {@code pin_user_pages_fast} with {@code FOLL_LONGTERM}: takes a long-term pin. */
     public long pin(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = guard(mm, va, write);
         if (rejection == null && refusesLongTerm(PteCodec.pfn(k.mms.pte(mm, va)))) {
@@ -51,7 +41,6 @@ public class Pin extends KernelPath {
         return k.storage.isStorageFrame(pfn);
     }
 
-    /** Takes a reference and a pin on the mapped page, and records the pin under its address. */
     private long takePin(int mm, @VpnNo int va, boolean write) {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
@@ -66,7 +55,6 @@ public class Pin extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Checks the preconditions that long-term and short-term pins share. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, boolean write) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;

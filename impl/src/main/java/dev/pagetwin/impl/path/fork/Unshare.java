@@ -35,7 +35,6 @@ public class Unshare extends Cow {
         return exclusive(PteCodec.pfn(pte)) ? Rejection.EXCLUSIVE : null;
     }
 
-    /** Does nothing: the PTE stays read-only. */
     @Override
     protected void makeWritable(int mm, @VpnNo int va, long pte) {}
 

@@ -20,10 +20,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * first write replaces it ({@link #cow}). The kernel may also map it in place of a page full of zeroes
  * ({@link #remap}), and fork need not copy its PTEs ({@link #skip}). In the model, the zero page is only a special kind
  * of PTE: it has no refcount, mapcount or flags.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}). A <em>guard</em> returns the reason why a step cannot run now, or null if it can. The protected
- * methods exist so that a subclass can override one with a deliberate bug.
  */
 public class ZeroPage extends KernelPath {
     private final Migrate migrate;
@@ -109,7 +105,6 @@ public class ZeroPage extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a migration entry for an anonymous order-0 page that equals the zero page, in a VMA without mlock. */
     private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
         Rejection rejection = migrate.canBeginRemap(mm, va);
         if (rejection != null) {

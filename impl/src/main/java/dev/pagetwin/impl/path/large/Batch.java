@@ -15,27 +15,15 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * PTE batching for large folios ({@code folio_pte_batch}). A <em>batch</em> is two or more consecutive PTEs that map
- * consecutive pages of one folio with equal attributes, and that Linux handles together.
+ * PTE batching for large folios ({@code folio_pte_batch}). Each step here advances a fork, zap, mremap or mprotect by a
+ * whole batch, where the ordinary path takes one step for each PTE.
  *
- * <p>Fork, zap, mremap and mprotect run in many atomic <em>steps</em>, ordinarily one for each PTE. Between the steps,
- * {@code k.calls} remembers how far the call has got. {@link #fork}, {@link #zap}, {@link #move} and {@link #protect}
- * each advance such a call by a whole batch instead. If there is no batch at the call's address, the step is
- * <em>rejected</em> with {@code NOT_LARGE}, and changes nothing.
- *
- * <p>For example, if the PTEs 4 to 7 map the four pages of one folio, and PTE 8 maps another folio, the batch at
- * address 5 has the length 3. One {@link #zap} step clears the PTEs 5 to 7, where the ordinary path takes three steps.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * {@code k.mms} has the page tables, and {@code k.arch} is the architecture's code for memory tags, which is told about
- * each PTE. {@code PteCodec.advance(pte, i)} is the PTE with its PFN increased by {@code i}.
+ * <p>If there is no batch at the call's address, the step is rejected with {@code NOT_LARGE}.
  */
 public class Batch extends KernelPath {
     private final PteBatches batches;
     private final LargeLazyFree largeLazyFree;
 
-    // The ordinary paths, which handle one PTE at a time. Their method proceed() lets the call go on from an address,
-    // or ends the call if no PTE is left.
     private final Fork fork;
     private final Mremap mremap;
     private final Mprotect mprotect;
@@ -72,7 +60,6 @@ public class Batch extends KernelPath {
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        // The child's first PTE: read-only, young, and without PTE_CONT.
         long childPte = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
         for (int i = 0; i < length; i++) {
             // Each of the child's PTEs holds a reference to the folio.
@@ -90,7 +77,6 @@ public class Batch extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** The length of the batch that fork can share from {@code va}, whose PTE is {@code pte}. */
     private int countShareable(int mm, @VpnNo int va, long pte) {
         int fullLength = batches.batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false);
         int equallyDirtyLength = countEquallyDirty(mm, va, pte, fullLength);
@@ -102,17 +88,12 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * Counts how many PTEs in a row, from {@code va}, have the same dirty bit as {@code first}, the PTE at {@code va}.
-     * Returns at most {@code count}.
-     *
-     * <p>arm64 can mark a group of PTEs with {@code PTE_CONT}, as one <em>contpte block</em>. Reading one of them gives
-     * the dirty bit of the whole block, so the loop skips the rest of a block.
+     * Reading one PTE of a contpte block gives the dirty bit of the whole block, so the loop skips the rest of a block.
      */
     private int countEquallyDirty(int mm, @VpnNo int va, long first, int count) {
         if (count == 0) {
             return 0;
         }
-        // batchHint is the number of PTEs from an address to the end of its contpte block, or 1 outside a block.
         int length = k.mms.tables().batchHint(mm, va);
         while (length < count && hasSameDirtyBit(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
             length += k.mms.tables().batchHint(mm, Ids.vpn(va + length));
@@ -155,7 +136,6 @@ public class Batch extends KernelPath {
         long first = k.mms.pte(mm, va);
         for (int i = 0; i < length; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), PteCodec.advance(first, i));
-            // If a page was pinned through this address, record that the address no longer maps it.
             k.mms.pins().markUnmapped(mm, Ids.vpn(va + i));
         }
         // The result is the first PTE, with the young and dirty bits of the whole batch.
@@ -184,7 +164,6 @@ public class Batch extends KernelPath {
         @VpnNo int newStart = k.calls.mremapDestination(mm);
         int oldLength = k.calls.mremapOldLength(mm);
         int newLength = k.calls.mremapNewLength(mm);
-        // The first PTE that has not moved yet.
         @VpnNo int from = k.calls.mremapNext(mm);
         @VpnNo int lastToMove = Ids.vpn(oldStart + Math.min(oldLength, newLength) - 1);
         int length = batches.batchLength(mm, from, lastToMove, /* compareWriteBit= */ true);
@@ -231,7 +210,6 @@ public class Batch extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** The length of the batch at {@code va}, up to the first page whose tags mprotect must still initialise. */
     private int countReadyToChange(int mm, @VpnNo int va, byte vma) {
         int length = batches.batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
         if (length == 0) {
@@ -246,15 +224,14 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * {@code commit_anon_folio_batch}: installs a run of new PTEs that differ only in their PFN. The run begins at
-     * {@code va}, whose old PTE is {@code oldPte}, and has at most {@code limit} PTEs. Returns its length.
+     * {@code commit_anon_folio_batch}: installs at most {@code limit} new PTEs that differ only in their PFN. Returns
+     * their number.
      */
     private int commitPtes(int mm, @VpnNo int va, long oldPte, byte vma, int limit) {
         long pte = withNewProtection(oldPte, vma);
         int length = 0;
         while (length < limit
                 && withNewProtection(PteCodec.advance(oldPte, length), vma) == PteCodec.advance(pte, length)) {
-            // Call the arch hook of set_pte_at, which may initialise the page's tags.
             k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
             length++;
         }
@@ -263,8 +240,7 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * The PTE that mprotect installs in place of {@code oldPte}. If the page needs tags, but no memory is reserved for
-     * them yet, the PTE is made inaccessible, so that the first access faults.
+     * If the page needs tags and has no tag storage yet, the PTE is made inaccessible, so that the first access faults.
      */
     private long withNewProtection(long oldPte, byte vma) {
         return k.mapping.withStorageCheck(mprotect.withVmaProtection(oldPte, vma));

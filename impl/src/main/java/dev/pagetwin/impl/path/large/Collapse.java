@@ -15,38 +15,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code collapse_huge_page}: replaces the pages of an aligned range, the <em>sources</em>, with one large folio. This
- * takes three steps. Between them, {@code k.calls} remembers the range and the new folio.
+ * {@code collapse_huge_page}: replaces the pages of an aligned range, the sources, with one large folio, in three
+ * steps:
  *
  * <ol>
  *   <li>{@link #collapse} allocates the folio and locks the sources.
  *   <li>{@link #copy} copies their data and tags.
  *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
  * </ol>
- *
- * <p>For example, a range of four addresses maps frame 0, nothing, frame 2 and frame 3. A collapse into the frames 4 to
- * 7 copies frame 0 to 4, zeroes frame 5, and copies 2 and 3 to 6 and 7. Four PTEs then map the new folio.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Collapse extends KernelPath {
     public Collapse(Core k) {
@@ -86,15 +62,10 @@ public class Collapse extends KernelPath {
                 k.frames.setLock(source, FolioLock.COLLAPSE);
             }
         }
-        // Record the collapse in progress, for the later steps.
         k.calls.recordCollapse(mm, va, last, pfn, /* copied= */ false);
         return ResultCode.OK;
     }
 
-    /**
-     * Requires an aligned range in one readable, private VMA. At least one PTE must map an ordinary page, and the
-     * others must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
-     */
     private @Nullable Rejection collapseGuard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.requireAlignedRange(mm, va, order);
         if (rejection != null) {
@@ -116,8 +87,7 @@ public class Collapse extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        // On some machines, a page must reserve memory for its tags before it can use them. The model of collapse does
-        // not make that reservation, so it refuses a tagged VMA on those machines.
+        // The model of collapse does not reserve tag storage, so it refuses a tagged VMA if tag storage is dynamic.
         if (k.storage.isDynamic() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
@@ -127,7 +97,6 @@ public class Collapse extends KernelPath {
         return anyLocked ? Rejection.FOLIO_LOCKED : k.guards.canAllocate(pfn, order, /* tagged= */ false);
     }
 
-    /** The page mapped at {@code va}, or {@link Ids#NO_PFN} if the PTE is empty or maps the zero page. */
     private @PfnNo int pageAt(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : Ids.NO_PFN;
@@ -166,7 +135,6 @@ public class Collapse extends KernelPath {
                 copyPage(target, source);
             }
         }
-        // Record that the copy is done, so that install() may run.
         k.calls.recordCollapse(mm, first, last, to, /* copied= */ true);
         return ResultCode.OK;
     }
@@ -184,7 +152,6 @@ public class Collapse extends KernelPath {
     /** {@code clear_user_highpage}: zeroes the data. Tags are initialised when the page is mapped. */
     protected void clearPage(@PfnNo int to) {
         k.frames.setData(to, 0);
-        // Tell the arch hooks that the data is zeroed and that the tags are not.
         k.arch.prepNewPage(to, /* zero= */ true, /* zeroTags= */ false);
     }
 
@@ -211,7 +178,6 @@ public class Collapse extends KernelPath {
                 // Each PTE holds a reference. The first PTE takes over the allocation's reference.
                 k.frames.get(to);
             }
-            // Map the new folio's page as exclusive and dirty, with the VMA's protection, in place of the old PTE.
             @PfnNo int newPage = Ids.pfn(to + at - first);
             long newPte = PteCodec.present(newPage, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true);
             k.mapping.mapNew(mm, Ids.vpn(at), newPte);
@@ -241,12 +207,11 @@ public class Collapse extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Unlocks the sources of an aborted collapse. This is separate so that a subclass can break the abort alone. */
+    /** Separate, so that a seeded bug can break the abort alone. */
     protected void unlockSourcesAfterAbort(int mm, @VpnNo int first, @VpnNo int last) {
         unlockSources(mm, first, last);
     }
 
-    /** Unlocks each source page that this collapse has locked, and drops the reference that it took. */
     private void unlockSources(int mm, @VpnNo int first, @VpnNo int last) {
         for (int at = first; at <= last; at++) {
             @PfnNo int source = pageAt(mm, Ids.vpn(at));

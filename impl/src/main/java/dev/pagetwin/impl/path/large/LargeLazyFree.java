@@ -15,14 +15,10 @@ import dev.pagetwin.spec.id.VpnNo;
 /**
  * {@code MADV_FREE} of a whole large folio, in two atomic steps. {@link #free} makes the folio clean and lazyfree. If
  * nobody writes to it afterwards, reclaim may {@link #discard} it instead of swapping it out.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} the virtual page number
- * of the folio's first page. A step whose precondition does not hold is <em>rejected</em>, and changes nothing.
  */
 final class LargeLazyFree extends KernelPath {
     private final PteBatches batches;
 
-    /** The same steps for a single page. */
     private final LazyFree lazyFree;
 
     LargeLazyFree(Core k) {
@@ -122,14 +118,12 @@ final class LargeLazyFree extends KernelPath {
         k.mms.tables().setAll(mm, va, dirtyFirstPte, length);
     }
 
-    /** Clears the folio's PTEs and drops their references, unless another CPU has just stored to the folio. */
     private long unmapUnlessRedirtied(int mm, @VpnNo int va, int length, @PfnNo int pfn) {
         if (k.mms.isPmdMapped(mm, va)) {
             k.pmd.splitPmd(mm, va);
         }
         long cleared = k.mms.tables().getAndClearAll(mm, va, length);
         if (PteCodec.isDirty(cleared)) {
-            // Put the PTEs back and keep the folio.
             k.mms.tables().setAll(mm, va, cleared, length);
             return lazyFree.keepRedirtied(pfn);
         }

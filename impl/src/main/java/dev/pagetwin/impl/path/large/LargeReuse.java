@@ -13,9 +13,6 @@ import dev.pagetwin.spec.id.VpnNo;
 /**
  * A write fault on a read-only PTE of a large folio ({@code do_wp_page}). If only the faulting process refers to the
  * folio, the fault reuses the page instead of copying it.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}). The fault is <em>rejected</em>, and changes nothing, if a precondition does not hold.
  */
 public class LargeReuse extends KernelPath {
     /** The ordinary write fault. It reuses a page of a large folio only if that page is exclusive already. */
@@ -68,7 +65,6 @@ public class LargeReuse extends KernelPath {
      */
     protected boolean mappedByOthers(int mm, @PfnNo int pfn) {
         int otherMappings = k.frames.folioMapcount(pfn);
-        // firstWithPage finds the next present PTE or migration entry in a range of addresses, or returns NO_VPN.
         @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
         while (otherMappings > 0 && va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);

@@ -20,22 +20,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code SwapIn.lookup} records the fault's address and slot in {@code k.calls}. {@link #read} reads the aligned group
  * of slots around that slot into a new folio. {@link #map} maps the folio.
  *
- * <p>For example, a fault at address 6 finds a swap entry for slot 10, and reads a folio of order 2. The aligned group
- * is the slots 8 to 11, so the faulting page has the index 2 in the folio. The folio is mapped at the addresses 4 to 7,
- * provided that their PTEs are still swap entries for the slots 8 to 11.
- *
- * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
- * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * {@code k.mms} has the VMAs and page tables, and {@code k.arch} is the architecture's code for memory tags.
- *
- * <p>A <em>step</em> is one atomic operation. A method that returns a {@code Rejection} returns the reason why a step
- * cannot run now, or null if it can. The small protected methods exist so that a subclass can override one with a
- * deliberate bug, which the checker must then find.
+ * <p>With swap cache bypass, the folio never enters the swap cache. The fault only claims the slots with
+ * {@code SWAP_HAS_CACHE}, so that nobody else reads or frees them.
  */
 public class LargeSwapIn extends KernelPath {
-    /** The ordinary swap-in path, for one page. */
     private final SwapIn swapIn;
 
     public LargeSwapIn(Core k) {
@@ -49,11 +37,9 @@ public class LargeSwapIn extends KernelPath {
      * {@code swap_cache_alloc_folio}, or {@code alloc_swap_folio} for a bypass: allocates a folio, and reads into it
      * the aligned group of {@code 1 << order} slots that contains the faulting slot.
      *
-     * @param pfn the first frame of the new folio
      * @param bypass whether to claim the slots instead of adding the folio to the swap cache
      */
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
-        // There must be a swap fault in progress that has not found a page in the swap cache.
         Rejection rejection = swapIn.requireFaultWithoutPage(mm);
         if (rejection == null) {
             rejection = rangeGuard(mm, order);
@@ -78,12 +64,10 @@ public class LargeSwapIn extends KernelPath {
             k.release.addToSwapCache(pfn, firstSlot);
         }
         readSlots(firstSlot, pfn, pages, bypass);
-        // Record the faulting page in the call in progress, for map().
         k.calls.recordSwapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
         return ResultCode.OK;
     }
 
-    /** Reads the data of consecutive slots into the folio, and tells the architecture about each slot. */
     private void readSlots(@SlotNo int firstSlot, @PfnNo int head, int pages, boolean bypass) {
         for (int i = 0; i < pages; i++) {
             @SlotNo int slot = Ids.slot(firstSlot + i);
@@ -96,7 +80,6 @@ public class LargeSwapIn extends KernelPath {
         }
     }
 
-    /** The index, within a folio of this order, of the page that is read from the slot. */
     private static int indexInFolio(@SlotNo int slot, int order) {
         // The slots of a folio are aligned to its size, so this is the slot modulo the folio's pages.
         return slot & ((1 << order) - 1);
@@ -112,7 +95,6 @@ public class LargeSwapIn extends KernelPath {
         if (VmaFlags.shared(vma)) {
             return Rejection.FILE_BACKED;
         }
-        // The address at which the folio's first page would be mapped. geometry.vas() is the size of an address space.
         int firstVa = va - indexInFolio(k.calls.slot(mm), order);
         if (firstVa < 0 || !Geometry.aligned(firstVa, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
@@ -132,7 +114,6 @@ public class LargeSwapIn extends KernelPath {
         int first = slot - indexInFolio(slot, order);
         int pages = 1 << order;
         for (int i = 0; i < pages; i++) {
-            // The group reaches beyond the last slot that exists.
             if (first + i >= k.geometry.slots()) {
                 return Rejection.SLOT_UNUSED;
             }
@@ -189,7 +170,6 @@ public class LargeSwapIn extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         int pages = k.frames.pages(pfn);
         int indexInFolio = pfn - head;
-        // The address and the slot of the folio's first page.
         int firstVa = va - indexInFolio;
         int firstSlot = slot - indexInFolio;
         // Since the read, the folio may have been removed from the swap cache. That cannot happen with bypass.
@@ -219,7 +199,6 @@ public class LargeSwapIn extends KernelPath {
         return ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Requires a swap fault in a private VMA. Its folio must be large and unlocked, with no tags being initialised. */
     private @Nullable Rejection mapGuard(int mm) {
         Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
@@ -243,7 +222,6 @@ public class LargeSwapIn extends KernelPath {
     /**
      * {@code can_swapin_thp}: whether the {@code pages} PTEs from {@code firstVa} can be replaced together. They must
      * lie in one VMA, be swap entries for consecutive slots from {@code firstSlot}, and agree in their exclusive bit.
-     * Returns false if the range reaches outside the address space.
      */
     protected boolean ptesStillMatchSlots(int mm, int firstVa, int firstSlot, int pages) {
         if (firstVa < 0 || firstVa + pages > k.geometry.vas()) {
@@ -262,7 +240,6 @@ public class LargeSwapIn extends KernelPath {
         return true;
     }
 
-    /** Whether the folio must stay in the swap cache: it is mapped, dirty or under writeback. */
     protected boolean mustStayInSwapCache(@PfnNo int pfn) {
         return k.frames.folioMapcount(pfn) > 0 || k.frames.dirty(pfn) || k.frames.writeback(pfn);
     }

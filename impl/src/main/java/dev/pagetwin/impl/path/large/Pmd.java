@@ -13,20 +13,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * {@code mm/huge_memory.c}: page faults and migration for a transparent huge page (THP) that is mapped by a PMD. The
- * superclass has the helpers, such as {@code setPmd} and {@code addRmap}, and the code for zap, fork, mprotect and
- * mremap.
- *
- * <p>The model has no PMD level. It stores a PMD mapping as one PTE value for each page, and marks the range as
- * PMD-mapped. So {@code k.mms.pte} reads a PMD too. The mapping adds 1 to the mapcount of each page, but holds only one
- * reference to the folio.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * Each public method is one atomic <em>step</em>. A method that returns a {@code Rejection} returns the reason why a
- * step cannot run now, or null if it can. The small protected methods exist so that a subclass can override one with a
- * deliberate bug, which the checker must then find.
- */
+/** {@code mm/huge_memory.c}: page faults and migration for a transparent huge page (THP) that is mapped by a PMD. */
 public class Pmd extends PmdOperations {
     public Pmd(Core k) {
         super(k);
@@ -101,7 +88,6 @@ public class Pmd extends PmdOperations {
         return ResultCode.OK;
     }
 
-    /** Replaces the present PMD with a migration entry, and drops its mapping and its reference. */
     private void installMigrationEntry(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -113,7 +99,6 @@ public class Pmd extends PmdOperations {
         k.release.put(pfn);
     }
 
-    /** The migration entry type, which encodes writability and exclusivity. */
     protected int migrationType(long pte, boolean exclusive) {
         if (PteCodec.prot(pte).writable()) {
             return PteCodec.MIGRATION_WRITE;
@@ -147,7 +132,6 @@ public class Pmd extends PmdOperations {
         return ResultCode.OK;
     }
 
-    /** Requires that one page of a PMD migration entry can be remapped now. */
     private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
         long entry = k.mms.pte(mm, va);
         if (!PteCodec.isMigration(entry)) {
@@ -166,12 +150,10 @@ public class Pmd extends PmdOperations {
         return waits ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** The page to map again: the migration's destination if that has replaced {@code pfn}, otherwise {@code pfn}. */
     protected @PfnNo int migrationTarget(@PfnNo int pfn) {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
 
-    /** The PMD to install: with the VMA's protection, and writable only if the migration entry was. */
     protected long pmdAfterMigration(long entry, @PfnNo int pfn, byte vma) {
         Prot allowedByEntry = PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
         Prot prot = VmaFlags.prot(vma).min(allowedByEntry);
@@ -200,7 +182,6 @@ public class Pmd extends PmdOperations {
         return ResultCode.OK;
     }
 
-    /** Requires a read-only PMD in a writable VMA, whose folio is exclusive or has no other user. */
     private @Nullable Rejection reuseGuard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -237,7 +218,6 @@ public class Pmd extends PmdOperations {
 
     // ---- preconditions
 
-    /** Requires that a PMD mapping or PMD migration entry begins at the address. */
     private @Nullable Rejection requirePmdStart(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -246,7 +226,6 @@ public class Pmd extends PmdOperations {
         return isPmdStart ? null : Rejection.NOT_PMD_MAPPED;
     }
 
-    /** Requires a present PMD whose folio is <em>isolated</em> for migration, which holds its lock and a reference. */
     private @Nullable Rejection requireIsolated(int mm, @VpnNo int va) {
         Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {

@@ -10,16 +10,12 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * What zap, fork, mprotect and mremap do when they meet a PMD that maps a transparent huge page (THP): they handle the
- * PMD whole, or split it into PTEs. The subclass {@link Pmd} adds page faults and migration.
+ * PMD whole, or split it into PTEs.
  *
  * <p>The model has no PMD level. It stores a PMD mapping as one PTE value for each page, and marks the range as
- * PMD-mapped. The mapping adds 1 to the mapcount of each page, but holds only one reference to the folio.
- * For example, a THP of 4 pages with one PMD has the refcount 1, and each of its pages has the mapcount 1. After
- * {@link #splitPmd}, four PTEs map it: the refcount is 4, and the mapcounts are still 1.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * {@code k.mms} has the page tables, and {@code k.arch} is the architecture's code for memory tags. The small protected
- * methods exist so that a subclass can override one with a deliberate bug, which the checker must then find.
+ * PMD-mapped. The mapping adds 1 to the mapcount of each page, but holds only one reference to the folio. For example,
+ * a THP of 4 pages with one PMD has the refcount 1, and each of its pages has the mapcount 1. After {@link #splitPmd},
+ * four PTEs map it: the refcount is 4, and the mapcounts are still 1.
  */
 public abstract class PmdOperations extends KernelPath implements PmdMappings {
     PmdOperations(Core k) {
@@ -41,27 +37,21 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
             takeReferences(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
-            // ofPmd(pte, i) is the PTE, or the migration entry, for page i of the PMD.
             k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(PteCodec.ofPmd(pte, i), i));
         }
     }
 
-    /** Takes {@code more} references on the folio, for the additional PTEs of a split PMD. */
     protected void takeReferences(@PfnNo int pfn, int more) {
         for (int i = 0; i < more; i++) {
             k.frames.get(pfn);
         }
     }
 
-    /**
-     * The PTE to install for the page at {@code index} after a split: {@code pte} unchanged, so that it has the PMD's
-     * attributes. Only a subclass with a bug returns something else.
-     */
+    /** The PTE keeps the PMD's attributes. Only a seeded bug returns something else. */
     protected long pteAfterSplit(long pte, int index) {
         return pte;
     }
 
-    /** Splits a PMD mapping that lies partly inside and partly outside the range from {@code first} to {@code last}. */
     @Override
     public void splitAcross(int mm, @VpnNo int first, @VpnNo int last) {
         if (k.mms.isPmdMapped(mm, first) && !pmdLiesWithin(/* va= */ first, first, last)) {
@@ -79,15 +69,12 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         splitIfInTwoVmas(mm, last);
     }
 
-    /** Splits the PMD around {@code va} if its pages no longer all have the same VMA flags. */
     private void splitIfInTwoVmas(int mm, @VpnNo int va) {
-        // vmaRunLength counts the consecutive pages that have the same VMA flags.
         if (k.mms.isPmdMapped(mm, va) && k.mms.vmaRunLength(mm, k.mms.pmdStart(va), pmdPages()) < pmdPages()) {
             splitPmd(mm, va);
         }
     }
 
-    /** Whether the PMD around {@code va} lies wholly in the range from {@code first} to {@code last}. */
     private boolean pmdLiesWithin(@VpnNo int va, @VpnNo int first, @VpnNo int last) {
         @VpnNo int start = k.mms.pmdStart(va);
         return start >= first && start + pmdPages() - 1 <= last;
@@ -102,7 +89,6 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         long pte = k.mms.pte(mm, va);
         for (int i = 0; i < pages; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
-            // If a page was pinned through this address, record that the address no longer maps it.
             k.mms.pins().markUnmapped(mm, Ids.vpn(va + i));
         }
         k.mms.clearPmd(mm, va);
@@ -115,7 +101,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         }
     }
 
-    /** Does nothing, because a migration entry holds no reference. A subclass with a deliberate bug overrides this. */
+    /** A migration entry holds no reference. Only a seeded bug does something here. */
     protected void zapMigration(@PfnNo int pfn) {}
 
     /** {@code change_huge_pmd}: installs the value {@code pte} that mprotect has computed for a present PMD. */
@@ -138,7 +124,6 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         clearOld(mm, from);
         k.mms.setPmd(mm, to, pmd);
         for (int i = 0; i < pages; i++) {
-            // If a page was pinned through the old address, record that this address no longer maps it.
             k.mms.pins().markUnmapped(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.ofPmd(pmd, i));
         }
@@ -159,7 +144,6 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         int pages = k.mms.pages(mm, va);
         if (PteCodec.isPresent(pte)) {
             if (k.mapping.isExclusiveAndPinned(PteCodec.pfn(pte))) {
-                // A pinned THP cannot be shared. Fork goes on with its PTEs instead.
                 splitPmd(mm, va);
                 return false;
             }
@@ -177,12 +161,10 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         return true;
     }
 
-    /** Clears {@code PageAnonExclusive} on each page, for a fork. */
     protected void clearExclusive(@PfnNo int pfn, int pages) {
         setExclusive(pfn, pages, false);
     }
 
-    /** The PMD or migration entry that parent and child get in a fork: read-only and not exclusive. */
     protected long asShared(long pte) {
         return PteCodec.isPresent(pte) ? PteCodec.wrprotect(pte) : PteCodec.migrationShared(pte);
     }
@@ -203,7 +185,6 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         return mapcountSum - tailPages * pmds;
     }
 
-    /** The number of pages in a THP. */
     int pmdPages() {
         return 1 << k.geometry.order();
     }
@@ -214,18 +195,16 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
      * @param pte the value for the first page
      */
     protected void setPmd(int mm, @VpnNo int va, int pages, long pte) {
-        // On some machines, a page must reserve memory for its tags before it can use them. If the PMD gives access to
-        // tags and that reservation is missing, withStorageCheck makes the PMD inaccessible, so that an access faults.
+        // Without tag storage, withStorageCheck makes a PMD that exposes tags inaccessible, so that an access faults.
         long entry = k.mapping.withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
-            // advance(entry, i) is the entry with its PFN increased by i.
             syncTags(mm, Ids.vpn(va + i), PteCodec.advance(entry, i), i);
         }
         k.mms.setPmd(mm, va, entry);
     }
 
     /**
-     * Calls the arch hook of {@code set_pte_at} for one page of the THP. The hook may initialise the page's tags.
+     * Calls the arch hook of {@code set_pte_at} for one page of the THP.
      *
      * @param index the page's position in the THP. Only a subclass with a deliberate bug uses it
      */

@@ -8,13 +8,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Finds batches in the page tables ({@code folio_pte_batch}). A <em>batch</em> is two or more consecutive PTEs that map
+ * Finds batches in the page tables ({@code folio_pte_batch}). A batch is two or more consecutive PTEs that map
  * consecutive pages of one folio with equal attributes.
- *
- * <p>For example, if the PTEs 4 to 7 map the four pages of one folio, and PTE 8 maps another folio, the batch at
- * address 5 has the length 3. Only the batch at address 4 covers the whole folio.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
  */
 public final class PteBatches extends KernelPath {
     /** A single PTE is no batch. */
@@ -60,7 +55,6 @@ public final class PteBatches extends KernelPath {
         return length;
     }
 
-    /** Whether the PTE at {@code va + offset} belongs to the batch that begins at {@code va} with {@code first}. */
     private boolean continuesBatch(int mm, @VpnNo int va, int offset, long first, boolean compareWriteBit) {
         @VpnNo int page = Ids.vpn(va + offset);
         long pte = k.mms.rawPte(mm, page);
@@ -72,10 +66,9 @@ public final class PteBatches extends KernelPath {
         boolean isExpected = compareWriteBit
                 ? matches(pte, expected)
                 : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected));
-        return isExpected && k.mms.vma(mm, page) == k.mms.vma(mm, va); // and the VMA flags are the same
+        return isExpected && k.mms.vma(mm, page) == k.mms.vma(mm, va);
     }
 
-    /** Whether two PTEs match, ignoring young, dirty and {@code PTE_CONT}. */
     private static boolean matches(long pte, long expected) {
         return PteCodec.common(pte) == PteCodec.common(expected);
     }

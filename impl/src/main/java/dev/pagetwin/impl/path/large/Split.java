@@ -14,9 +14,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * {@code __split_unmapped_folio}: splits a large folio into smaller folios. The split reuses the code of migration,
  * which locks and unmaps the folio beforehand, and remaps and unlocks the new folios afterwards.
- *
- * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, and {@code k.mms} the page tables. The
- * protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Split extends KernelPath {
     public Split(Core k) {
@@ -24,8 +21,7 @@ public class Split extends KernelPath {
     }
 
     /**
-     * Splits the folio that contains {@code page}, and returns a {@link ResultCode}. Fails with EAGAIN if the folio has
-     * an extra reference.
+     * Splits the folio that contains {@code page}. Fails with EAGAIN if the folio has an extra reference.
      *
      * <p>For example, take a folio of the pages 0 to 15, with {@code page} 0 and {@code into} 2. An even split gives
      * four folios of four pages. An uneven split gives three folios: 0 to 3, 4 to 7, and 8 to 15.
@@ -62,7 +58,7 @@ public class Split extends KernelPath {
         @SlotNo int firstSlot = k.frames.slot(head);
         k.frames.split(head, order);
         int pagesPerNewFolio = 1 << order;
-        // The first new folio keeps the old head page, with its flags and its slot. Set up the other new folios.
+        // The first new folio keeps the old head page, with its flags and its slot.
         for (int offset = pagesPerNewFolio; offset < oldPages; offset += pagesPerNewFolio) {
             @PfnNo int newHead = Ids.pfn(head + offset);
             copyFlagsToNewHead(newHead, head);
@@ -73,7 +69,6 @@ public class Split extends KernelPath {
         }
     }
 
-    /** Checks the preconditions of {@link #split}. Returns the reason to reject the split, or null if it may run. */
     private @Nullable Rejection guard(@PfnNo int pfn, int into, boolean uneven) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;

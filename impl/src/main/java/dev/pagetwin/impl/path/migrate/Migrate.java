@@ -17,8 +17,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code migrate_pages_batch}: moves a folio, the <em>source</em>, to other frames, the <em>destination</em>. Other
- * threads may run between the steps:
+ * {@code migrate_pages_batch}: moves a folio, the source, to other frames, the destination. Other threads may run
+ * between the steps:
  *
  * <ol>
  *   <li>{@link #isolate} locks the source.
@@ -42,26 +42,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * remap     maps p1                  1               2
  * finish    maps p1                  free            1
  * </pre>
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
- * {@code k.arch} is the architecture's code for memory tags. {@code k.frames} has the pages, and remembers how far a
- * source has got: {@code migrationTo} is its destination, and {@code moved} says whether {@link #move} has succeeded.
- *
- * <p>A method that returns a {@code Rejection} returns the reason why a step cannot run now, or null if it can. The
- * small protected methods exist so that a subclass can override one with a deliberate bug, which the checker must then
- * find.
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
         super(k);
     }
 
-    /** Requires a folio that migration has isolated and locked. */
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.requireIsolatedBy(pfn, FolioLock.MIGRATION);
     }
 
-    /** Requires an isolated folio that has a destination, and that {@link #move} has not committed. */
     private @Nullable Rejection requireUncommittedCopy(@PfnNo int pfn) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -73,14 +63,11 @@ public class Migrate extends KernelPath {
         return hasUncommittedDestination(pfn) ? null : Rejection.NOT_COPIED;
     }
 
-    /** Whether the folio has a destination, and {@link #move} has not committed it. */
     private boolean hasUncommittedDestination(@PfnNo int pfn) {
         return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
     }
 
-    /**
-     * How many references to the folio the page cache and the swap cache hold. The swap cache holds one for each page.
-     */
+    /** The swap cache holds one reference for each page. */
     private int cacheReferences(@PfnNo int pfn) {
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         int pageCacheReferences = k.cache.holds(pfn) ? 1 : 0;
@@ -104,7 +91,6 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires an unlocked folio that is not under writeback, and that is mapped or in one of the two caches. */
     private @Nullable Rejection isolateGuard(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -161,14 +147,12 @@ public class Migrate extends KernelPath {
      * {@code arch_unmap_one}: lets the architecture save the page's tags. Returns false if it has no memory for them.
      */
     private boolean saveTagsOfPte(int mm, @VpnNo int va, long pte, @PfnNo int pfn) {
-        // Permit the hook to allocate memory, and inject no allocation failure.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
         k.tagAccess.endAllocations();
         return saved;
     }
 
-    /** Transfers the dirty bit of a removed PTE to its folio. */
     protected void keepDirty(long pte, @PfnNo int pfn) {
         k.release.keepDirty(pte, pfn);
     }
@@ -181,7 +165,6 @@ public class Migrate extends KernelPath {
         return k.mapping.tryShare(pfn);
     }
 
-    /** The migration entry type, which encodes writability and exclusivity. */
     protected int migrationType(long pte, boolean exclusive) {
         if (PteCodec.prot(pte).writable()) {
             return PteCodec.MIGRATION_WRITE;
@@ -189,7 +172,6 @@ public class Migrate extends KernelPath {
         return exclusive ? PteCodec.MIGRATION_READ_EXCLUSIVE : PteCodec.MIGRATION_READ;
     }
 
-    /** Drops the reference of a removed mapping. */
     protected void dropReferenceOfPte(@PfnNo int pfn) {
         k.release.put(pfn);
     }
@@ -227,7 +209,6 @@ public class Migrate extends KernelPath {
         k.frames.setAwaitsCopy(to, true);
     }
 
-    /** Requires an isolated folio that is fully unmapped and not moved yet, and a usable destination {@code to}. */
     private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -257,16 +238,14 @@ public class Migrate extends KernelPath {
     }
 
     /**
-     * Whether the destination must be able to have tags. That matters only on machines with <em>dynamic</em> tag
-     * storage, where some frames can never have tags. Those frames will not do if the source has tags or memory
-     * reserved for tags, or if a {@code VM_MTE} VMA uses the source.
+     * With dynamic tag storage, some frames can never have tags. They will not do if the source has tags or tag
+     * storage, or if a {@code VM_MTE} VMA uses it.
      */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
         boolean sourceUsesTags = k.storage.needsTaggableDestination(pfn);
         return sourceUsesTags || (k.storage.isDynamic() && inTaggedVma(pfn));
     }
 
-    /** Whether any {@code VM_MTE} VMA has a PTE or migration entry for the folio. */
     private boolean inTaggedVma(@PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
         boolean isMapped = k.frames.folioMapcount(head) > 0;
@@ -288,7 +267,6 @@ public class Migrate extends KernelPath {
         return isMapped ? k.mms.firstWithPage(mm, from, last) : k.mms.firstMigrating(mm, from, last);
     }
 
-    /** Whether the PTE maps a page of the folio, or is a migration entry for such a page. */
     private boolean refersToFolio(long pte, @PfnNo int head) {
         return (PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == head)
                 || (PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == head);
@@ -324,7 +302,6 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // The destination is allocated, but nothing was copied to it yet.
         if (k.frames.awaitsCopy(source)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
         }
@@ -333,7 +310,6 @@ public class Migrate extends KernelPath {
         }
         @PfnNo int destination = k.frames.migrationTo(source);
         moveDirty(destination, source);
-        // The destination inherits the marks of MADV_FREE and of KSM.
         k.frames.setLazyFree(destination, k.frames.lazyFree(source));
         k.frames.setKsm(destination, k.frames.ksm(source));
         if (k.frames.inSwapCache(source)) {
@@ -346,22 +322,16 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether anyone but the page cache, the swap cache and this migration holds a reference to the folio. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         int isolationReferences = 1;
         return busy || k.frames.refcount(pfn) != isolationReferences + cacheReferences(pfn);
     }
 
-    /** Moves the dirty flag from the source to the destination. */
     protected void moveDirty(@PfnNo int to, @PfnNo int from) {
         k.frames.setDirty(to, k.frames.dirty(from));
         k.frames.setDirty(from, false);
     }
 
-    /**
-     * Puts the destination in the swap cache at the source's slots, and drops the swap cache's references to the
-     * source, one for each page.
-     */
     protected void moveSlot(@PfnNo int to, @PfnNo int from, @SlotNo int slot) {
         k.release.addToSwapCache(to, slot);
         k.frames.setSlot(from, Ids.NO_SLOT);
@@ -370,7 +340,6 @@ public class Migrate extends KernelPath {
         }
     }
 
-    /** Transfers the page cache entry and reference to the destination. */
     protected void moveInFile(@PfnNo int to, @PfnNo int from) {
         k.frames.get(to);
         k.cache.replace(from, to);
@@ -393,7 +362,6 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Unlocks the destination and drops its only reference, which frees it. */
     protected void putDestination(@PfnNo int to) {
         k.release.unlockAndPut(to);
     }
@@ -418,7 +386,6 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Checks the preconditions of {@link #remap}. */
     public @Nullable Rejection canBeginRemap(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -443,7 +410,6 @@ public class Migrate extends KernelPath {
         return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** The page to remap: the destination after a successful move, otherwise the source. */
     protected @PfnNo int migrationTarget(@PfnNo int pfn) {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
@@ -459,17 +425,14 @@ public class Migrate extends KernelPath {
         return PteCodec.present(pfn, prot, isRemappedAsTagged(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
-    /** The highest protection that the migration entry allows. */
     protected Prot protAllowedBy(long entry) {
         return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
     }
 
-    /** Whether the remapped PTE gets the tagged memory attribute. */
     protected boolean isRemappedAsTagged(@PfnNo int pfn, byte vma) {
         return VmaFlags.mte(vma);
     }
 
-    /** Whether the migration entry records that its page had {@code PageAnonExclusive}. */
     protected boolean wasExclusive(long entry) {
         return PteCodec.migrationExclusive(entry);
     }

@@ -12,23 +12,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * {@code soft_offline_in_use_page}: retires a page frame that may be faulty. {@link Migrate} first moves the frame's
  * content to another frame. This class then ends that migration, and makes sure that the old frame is never used again.
- *
- * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, and {@code k.mms} the page tables. The
- * protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class SoftOffline extends KernelPath {
     public SoftOffline(Core k) {
         super(k);
     }
 
-    /** Ends the migration of {@code pfn}, and takes that frame out of use. Returns a {@link ResultCode}. */
     public long softOffline(@PfnNo int pfn) {
         Rejection rejection = guard(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int destination = k.frames.migrationTo(pfn);
-        // Forget the migration.
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
         // Dropping the reference that migration held frees the old frame.
         k.release.unlockAndPut(pfn);
@@ -37,10 +32,6 @@ public class SoftOffline extends KernelPath {
         return ResultCode.OK;
     }
 
-    /**
-     * Checks that the migration has succeeded: the destination has replaced the folio, and no migration entry is left.
-     * Returns the reason to reject {@link #softOffline}, or null if it may run.
-     */
     private @Nullable Rejection guard(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -60,7 +51,6 @@ public class SoftOffline extends KernelPath {
         return null;
     }
 
-    /** Whether migration entries for the page remain. */
     protected boolean hasMigrationEntries(@PfnNo int pfn) {
         return k.mms.anyMigration(pfn);
     }

@@ -10,7 +10,6 @@ public record FailNth(int nth, boolean lasting) {
     public static final FailNth NEVER = new FailNth(0, /* lasting= */ false);
     public static final FailNth ALWAYS = new FailNth(1, /* lasting= */ true);
 
-    /** Whether any allocation is to fail. */
     public boolean injects() {
         return nth > 0;
     }

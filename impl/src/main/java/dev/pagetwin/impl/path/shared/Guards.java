@@ -15,29 +15,13 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The preconditions that several code paths of the model kernel share. A path runs in <em>steps</em>, and a step whose
- * precondition does not hold is <em>rejected</em>: it changes nothing. Each method that returns a {@link Rejection}
- * returns the reason to reject the step, or null if the precondition holds. That is so even where the name, such as
- * {@code canAllocate}, sounds like a boolean. No method has a side effect.
- *
- * <p>A step typically begins like this:
- *
- * <pre>
- * Rejection rejection = k.guards.canBeginFault(mm, va);
- * if (rejection != null) {
- *     return ResultCode.rejected(rejection);
- * }
- * </pre>
+ * The preconditions that several paths share. Each method returns the reason to reject the step, or null, even where
+ * its name sounds like a boolean. No method has a side effect.
  *
  * <p>The order of the tests within a method matters. Where several preconditions fail, this class must return the same
  * reason as the specification, because the checker compares the two results.
  *
- * <p>{@code k} is the kernel's state. {@code k.mms} holds the VMAs and page tables, and {@code k.geometry} the sizes of
- * the model. {@code k.calls} holds each address space's <em>call</em>: the system call or page fault in progress.
- * {@code mm} is the number of an address space. Addresses and lengths are in pages.
- *
- * <p>The model has no allocation policy. Instead, the caller of a step passes the frame or swap slot to allocate, and
- * methods such as {@link #canAllocate(int, int, boolean)} check that this choice is possible.
+ * <p>Addresses and lengths are in pages.
  */
 public final class Guards {
     private final Core k;
@@ -54,7 +38,6 @@ public final class Guards {
         return k.calls.mmapLocked(mm) ? Rejection.MMAP_LOCKED : null;
     }
 
-    /** Requires an address space with a call of this kind in progress. */
     public @Nullable Rejection requireCall(int mm, CallKind kind) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -68,7 +51,6 @@ public final class Guards {
         return rejection == null && k.mms.isPmdMapped(mm, va) ? Rejection.PMD_MAPPED : rejection;
     }
 
-    /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
     public @Nullable Rejection canUnmapPteOrPmd(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -79,10 +61,7 @@ public final class Guards {
         return k.calls.pteLocked(mm, va) ? Rejection.PTE_LOCKED : null;
     }
 
-    /**
-     * Requires a folio that {@code owner}, such as reclaim or migration, has <em>isolated</em>. Here that means that
-     * the owner holds the folio lock.
-     */
+    /** Isolated here means that {@code owner} holds the folio lock. */
     public @Nullable Rejection requireIsolatedBy(@PfnNo int pfn, FolioLock owner) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -90,13 +69,10 @@ public final class Guards {
         return k.frames.lock(pfn) == owner ? null : Rejection.NOT_ISOLATED;
     }
 
-    /** Whether a range is not empty and ends within the address space. */
     public boolean fitsInAddressSpace(@VpnNo int va, int len) {
-        // vas() is the number of pages in an address space.
         return len >= 1 && len <= k.geometry.vas() - va;
     }
 
-    /** Requires {@link #canBeginCall} and a range fully covered by VMAs. */
     public @Nullable Rejection canBeginRangeCall(int mm, @VpnNo int va, int len) {
         Rejection rejection = canBeginCall(mm);
         if (rejection != null) {
@@ -111,7 +87,6 @@ public final class Guards {
             if (!VmaFlags.mapped(k.mms.vma(mm, next))) {
                 return Rejection.NOT_MAPPED;
             }
-            // Skip the following pages that have the same VMA flags.
             checked += k.mms.vmaRunLength(mm, next, len - checked);
         }
         return null;
@@ -141,7 +116,6 @@ public final class Guards {
         return null;
     }
 
-    /** Requires that no VMA in the range has {@code VM_LOCKED}. */
     public @Nullable Rejection requireNoMlock(int mm, @VpnNo int va, int len) {
         for (int i = 0; i < len; i++) {
             if (VmaFlags.locked(k.mms.vma(mm, Ids.vpn(va + i)))) {
@@ -172,7 +146,6 @@ public final class Guards {
         return canAllocate(pfn, order, /* tagged= */ VmaFlags.mte(k.mms.vma(mm, va)));
     }
 
-    /** Requires {@link #canBeginCall} and a range without VMAs. */
     public @Nullable Rejection canBeginMmap(int mm, @VpnNo int va, int len) {
         Rejection rejection = canBeginCall(mm);
         if (rejection != null) {
@@ -186,18 +159,14 @@ public final class Guards {
         return unmapped ? null : Rejection.ALREADY_MAPPED;
     }
 
-    /** Whether a range of offsets is not empty and ends within the shmem file. */
     public boolean fitsInFile(int off, int len) {
-        // offsets() is the number of pages in the model's one shmem file.
         return len >= 1 && len <= k.geometry.offsets() - off;
     }
 
-    /** Requires {@link #canBeginCall} and a VMA at the page. */
     public @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
         return canBeginRangeCall(mm, va, /* len= */ 1);
     }
 
-    /** Requires {@link #canBeginFault} and a private VMA. */
     public @Nullable Rejection canBeginPrivateFault(int mm, @VpnNo int va) {
         Rejection rejection = canBeginFault(mm, va);
         if (rejection != null) {
@@ -214,9 +183,8 @@ public final class Guards {
     /**
      * Requires aligned, free frames for a folio, or {@link Ids#NO_PFN} for an allocation failure.
      *
-     * @param tagged whether the folio is going to have memory tags. Such a folio cannot use <em>tag storage</em>, the
-     *     frames in which hardware keeps the tags of other frames. An untagged folio may borrow those frames while they
-     *     hold no tags
+     * @param tagged whether the folio is going to have tags, and so cannot lie in tag storage. An untagged folio may
+     *     borrow tag storage that holds no tags
      */
     public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
         if (pfn == Ids.NO_PFN) {
@@ -283,7 +251,6 @@ public final class Guards {
         return skipsBetterDevice ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM : null;
     }
 
-    /** Whether an enabled device of higher priority than the slot's has free slots for a folio of this order. */
     private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
         // A device with a lower number has a higher priority.
         int ownDevice = k.geometry.swapDeviceOf(slot);
@@ -296,7 +263,6 @@ public final class Guards {
         return false;
     }
 
-    /** Whether the device has an aligned group of {@code 1 << order} free slots. */
     private boolean deviceHasRoom(int device, int order) {
         for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
             boolean areFree = requireFreeSlots(k.geometry.slot(device, i), order) == null;
@@ -307,7 +273,6 @@ public final class Guards {
         return false;
     }
 
-    /** Requires an unlocked swap cache page that is not under writeback. */
     public @Nullable Rejection requireCachedAndIdle(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -327,7 +292,6 @@ public final class Guards {
             return Rejection.NO_SUCH_MM;
         }
         long pte = k.mms.pte(mm, va);
-        // isMapped accepts a PTE for an ordinary page or for the shared zero page.
         if (!PteCodec.isMapped(pte)) {
             return Rejection.NOT_PRESENT;
         }
@@ -339,7 +303,6 @@ public final class Guards {
         return isPermitted ? null : Rejection.NOT_ACCESSIBLE;
     }
 
-    /** Requires {@link #canAccess} and a tagged PTE. */
     public @Nullable Rejection canAccessTags(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = canAccess(mm, va, write);
         if (rejection != null) {

@@ -9,21 +9,13 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Helpers that build and install present PTEs, shared by all code paths of the model kernel.
+ * Helpers that build and install present PTEs.
  *
- * <p>A PTE <em>exposes</em> its page's memory tags if it is accessible and has the tagged memory attribute. Two things
- * must happen before such a PTE is installed:
+ * <p>A PTE exposes its page's tags if it is accessible and has the tagged memory attribute. Two things must happen
+ * before such a PTE is installed.
  *
- * <ul>
- *   <li>The page must have <em>tag storage</em>, the memory in which hardware keeps its tags. Some machines reserve
- *       that memory only on demand. Until then the PTE is installed as <em>fault-on-access</em>: it is
- *       {@code PROT_NONE}, so that the next access faults and reserves the storage.
- *   <li>The architecture's {@code set_pte_at} hook must initialise the tags.
- * </ul>
- *
- * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, {@code k.mms} the VMAs and page tables,
- * and {@code k.arch} the architecture's hooks. {@code mm} is the number of an address space, and {@code va} a virtual
- * page number. The protected methods exist so that a subclass can override one with a deliberate bug.
+ * <p>The page must have tag storage, and the design's {@code set_pte_at} hook must initialise the tags. Without tag
+ * storage the PTE is installed as fault-on-access ({@code PROT_NONE}), so that the next access faults and reserves it.
  */
 public class Mapping extends KernelPath {
     public Mapping(Core k) {
@@ -37,7 +29,6 @@ public class Mapping extends KernelPath {
         k.mms.setPte(mm, va, entry);
     }
 
-    /** Returns the PTE as fault-on-access if it exposes tags but its page has no tag storage, or else unchanged. */
     public long withStorageCheck(long pte) {
         boolean lacksStorage = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
         return lacksStorage ? asFaultOnAccess(pte) : pte;
@@ -53,7 +44,7 @@ public class Mapping extends KernelPath {
         k.arch.setPte(mm, va, pte);
     }
 
-    /** Maps a page. The caller must hold a reference to the page, and hands that reference over to the PTE. */
+    /** The caller must hold a reference to the page, and hands that reference over to the PTE. */
     public void map(int mm, @VpnNo int va, long pte) {
         k.frames.addRmap(PteCodec.pfn(pte));
         setPte(mm, va, pte);
@@ -73,11 +64,7 @@ public class Mapping extends KernelPath {
         mapPages(mm, va, pte, pages);
     }
 
-    /**
-     * Maps a newly allocated folio, writable and dirty, for a write fault.
-     *
-     * @param mte whether the PTEs get the tagged memory attribute
-     */
+    /** Maps a newly allocated folio, writable and dirty, for a write fault. */
     public void mapForWriteFault(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
         int pages = k.frames.pages(head);
         long pte = PteCodec.present(head, Prot.RW, mte, /* dirty= */ true);
@@ -93,8 +80,8 @@ public class Mapping extends KernelPath {
     }
 
     /**
-     * Maps consecutive pages at empty PTEs. {@code pte} is the PTE of the first page. The caller must hold one
-     * reference for each page, and hands them over to the PTEs.
+     * Maps consecutive pages at empty PTEs. The caller must hold one reference for each page, and hands them over to
+     * the PTEs.
      */
     public void mapPages(int mm, @VpnNo int va, long pte, int pages) {
         long firstPte = withStorageCheck(pte);
@@ -134,7 +121,7 @@ public class Mapping extends KernelPath {
         return k.frames.pincount(pfn) > 0;
     }
 
-    /** Builds the PTE for a swap-in. It has the VMA's protection, but without write access. */
+    /** The PTE has the VMA's protection, but without write access. */
     public long swapInPte(int mm, @VpnNo int va, @PfnNo int pfn) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false);
@@ -166,8 +153,8 @@ public class Mapping extends KernelPath {
 
     /**
      * Models an unmap that fails. Linux clears the PTE, notices the failure, and restores the PTE. That has two side
-     * effects. If the PTE was dirty, the folio becomes dirty. And if the PTE was in a contpte block, a group of PTEs
-     * that share one TLB entry, the block is broken up.
+     * effects. If the PTE was dirty, the folio becomes dirty. And if the PTE was in a contpte block, the block is
+     * broken up.
      */
     public void clearAndRestore(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);

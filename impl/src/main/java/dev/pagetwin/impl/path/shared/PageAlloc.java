@@ -3,16 +3,7 @@ package dev.pagetwin.impl.path.shared;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 
-/**
- * The page allocator. It has no free list and makes no choice: the caller names the frames to allocate.
- *
- * <p>Hardware keeps a page's memory tags in other frames, the page's <em>tag storage</em>. Some machines lend unused
- * tag storage out for ordinary data. There the kernel must <em>reserve</em> a page's tag storage before the page can
- * have tags. On all other machines, every page always has its storage.
- *
- * <p>{@code k} is the kernel's state: {@code k.frames} holds the page frames, {@code k.storage} manages the tag
- * storage, and {@code k.arch} has the architecture's hooks.
- */
+/** The page allocator. It has no free list and makes no choice: the caller names the frames to allocate. */
 public class PageAlloc extends KernelPath {
     public PageAlloc(Core k) {
         super(k);
@@ -60,7 +51,6 @@ public class PageAlloc extends KernelPath {
         }
     }
 
-    /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
     public boolean unavailableForData(@PfnNo int frame) {
         // One policy reserves all tag storage at once, for as long as any process has a VM_MTE VMA.
         boolean allStorageIsReserved = k.storage.reservesAllForTaggedVmas() && k.mms.anyTagged();
@@ -75,7 +65,6 @@ public class PageAlloc extends KernelPath {
         return k.storage.taggable(frame);
     }
 
-    /** Calls the hook for a newly allocated page. Separate so that a subclass can override it with a deliberate bug. */
     protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
         k.arch.prepNewPage(pfn, zero, zeroTags);
     }

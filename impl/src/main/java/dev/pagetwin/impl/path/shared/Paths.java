@@ -16,7 +16,6 @@ import java.util.function.Function;
  * }</pre>
  */
 public final class Paths {
-    /** The reference implementation, without replacements. */
     public static final Paths REFERENCE = new Paths(Map.of());
 
     private final Map<Class<?>, Function<Core, ? extends Object>> replacements;
@@ -38,18 +37,15 @@ public final class Paths {
         return new Paths(extended);
     }
 
-    /** Creates the component of this type: its replacement if there is one, otherwise the reference. */
     public <P extends Object> P make(Class<P> part, Core k, Function<Core, ? extends P> reference) {
         Function<Core, ? extends Object> replacement = replacements.get(part);
         return replacement == null ? reference.apply(k) : part.cast(replacement.apply(k));
     }
 
-    /** Whether this component is replaced. */
     public boolean replaces(Class<?> part) {
         return replacements.containsKey(part);
     }
 
-    /** Whether no part is replaced. */
     public boolean isReference() {
         return replacements.isEmpty();
     }

@@ -4,9 +4,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * What the paths of all chapters do when they meet a PMD mapping in place of a PTE. The path {@code large.Pmd}
- * implements this interface. Other paths reach it through {@link Core#pmd}, so that a seeded bug in it affects them
- * all.
+ * What the paths of all chapters do when they meet a PMD mapping in place of a PTE. They reach {@code large.Pmd}
+ * through {@link Core#pmd}, so that a seeded bug in it affects them all.
  */
 public interface PmdMappings {
     /** {@code __split_huge_pmd_locked}: replaces the PMD mapping with a PTE and a reference for each page. */
@@ -15,7 +14,6 @@ public interface PmdMappings {
     /** {@code split_huge_pmd_if_needed}: splits a PMD mapping that lies partly inside the range and partly outside. */
     void splitAcross(int mm, @VpnNo int first, @VpnNo int last);
 
-    /** Splits a PMD mapping at either end of the range if it now spans several VMAs. */
     void splitAtVmaBoundary(int mm, @VpnNo int first, @VpnNo int last);
 
     /** {@code zap_huge_pmd}: clears a present PMD or a PMD migration entry. */

@@ -9,17 +9,10 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Drops references to pages and swap slots, and frees a page or slot when its last reference is gone. Also adds folios
- * to the swap cache and removes them, since the swap cache holds a reference on both the page and its slot.
- * {@code k} is the kernel's state. Small protected methods exist so that a subclass can override one with a deliberate
- * bug.
+ * Drops references to pages and swap slots, and frees them when the last is gone. Also adds folios to the swap cache
+ * and removes them, since the swap cache holds a reference on both the page and its slot.
  *
- * <p>A slot's <em>swap count</em> is the number of swap entries that refer to it. The slot is in use while that count
- * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}.
- *
- * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
- * swap entry refers to the slot, so {@link #freeSwapIfUnmapped} takes the page out of the swap cache, which releases
- * the slot and drops the cache's reference. {@link #put} then drops the PTE's reference, and frees the page.
+ * <p>A slot is in use while its swap count is above 0, or while it has {@code SWAP_HAS_CACHE}.
  */
 public class Release extends KernelPath {
     public Release(Core k) {
@@ -86,9 +79,8 @@ public class Release extends KernelPath {
     }
 
     /**
-     * {@code free_swap_slot}: lets an unused slot wait in the <em>slot cache</em>, from which it is freed later.
-     * Despite its name, that is not the swap cache: it holds no pages. Frees the slot at once instead if the slot cache
-     * is disabled, or if a swapoff is running.
+     * {@code free_swap_slot}: lets an unused slot wait in the slot cache, from which it is freed later. Frees the slot
+     * at once instead if the slot cache is disabled, or if a swapoff is running.
      */
     protected void freeSlotNowOrLater(@SlotNo int slot) {
         if (k.tuning.slotCache() && !k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
@@ -154,17 +146,13 @@ public class Release extends KernelPath {
      */
     public void evictCleanFolio(@PfnNo int head) {
         // This hook is the architecture's last chance to save the folio's tags. The calls around it permit it to
-        // allocate memory. FailNth.NEVER means that no allocation failure is injected.
+        // allocate memory.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         k.arch.swapCacheDropped(head, k.frames.slot(head));
         k.tagAccess.endAllocations();
         deleteFromSwapCache(head);
     }
 
-    /**
-     * Whether {@link #freeSwap} is allowed: the folio is in the swap cache, unlocked, not under writeback, and has swap
-     * count 0.
-     */
     public boolean canFreeSwap(@PfnNo int pfn) {
         return k.frames.inSwapCache(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !anySlotHasUsers(pfn);
     }
@@ -180,7 +168,6 @@ public class Release extends KernelPath {
         return false;
     }
 
-    /** Whether any swap entry refers to the slot. */
     protected boolean hasUsers(@SlotNo int slot) {
         return k.swap.count(slot) > 0;
     }

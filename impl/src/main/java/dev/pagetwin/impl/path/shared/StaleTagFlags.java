@@ -5,8 +5,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Simulates a race in which two tasks initialise the memory tags of one page, without using a second thread. Each task
- * runs a <em>hook</em>, a method of the architecture's code for tags. For the task that loses, the race goes like this:
+ * Simulates a race in which two tasks initialise the tags of one page, without a second thread. For the task that
+ * loses, the race goes like this:
  *
  * <ol>
  *   <li>Its hook tests the page's tag flags, such as {@code PG_mte_tagged}, and finds them clear.
@@ -15,10 +15,7 @@ import java.util.function.LongSupplier;
  * </ol>
  *
  * <p>Before step 3 the hook changes nothing, so it need not really start before step 2. Instead the model runs the
- * whole hook after step 2, and shows it <em>stale</em> flags: they read as clear until the hook takes a lock or writes.
- *
- * <p>Hooks access the page through {@link TagAccess}. That class calls {@link #readsStale} when a hook tests a tagged
- * page's {@code PG_mte_tagged}, and {@link #end} when it takes a lock or writes tags or tag flags.
+ * whole hook after step 2, and shows it stale flags: they read as clear until the hook takes a lock or writes.
  */
 public final class StaleTagFlags {
     /**
@@ -27,16 +24,13 @@ public final class StaleTagFlags {
      */
     private static final int MAX_STALE_READS = 8;
 
-    /** Computes a hash of the hooks' own fields and locks. Constant unless {@link #watch} replaces it. */
     private LongSupplier hookStateHash = () -> 0;
 
-    /** The value of {@link #hookStateHash} when {@link #resume} began. */
     private long hashAtEntry;
 
     /** The page whose flags read as clear, or {@link Ids#NO_PFN}. */
     private @PfnNo int stalePage = Ids.NO_PFN;
 
-    /** How often the running hook has read the page's flags. */
     private int reads;
 
     StaleTagFlags() {}
@@ -66,7 +60,6 @@ public final class StaleTagFlags {
         }
     }
 
-    /** Counts a read of the page's flags, and returns whether the hook must see them as clear. */
     boolean readsStale(@PfnNo int pfn) {
         if (pfn != stalePage) {
             return false;
@@ -79,7 +72,6 @@ public final class StaleTagFlags {
         return true;
     }
 
-    /** Ends the stale reads. From now on the hook sees the real flags. */
     void end() {
         stalePage = Ids.NO_PFN;
     }

@@ -15,17 +15,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel services that a design's hooks call ({@link ArchEnv}). A <em>design</em> is the mechanism under test for
- * keeping memory tags across swap, and its <em>hooks</em> are the methods by which core mm calls it. Most services only
- * forward to the kernel's state. Those for tags handle two special cases:
- *
- * <ul>
- *   <li>A page may have no <em>tag storage</em> yet, which is the memory in which hardware keeps its tags. Its tags are
- *       then <em>parked</em>: {@link TagStorage} saves them in a table, by PFN, until the page gets its storage.
- *   <li>To simulate a race, the kernel may show a hook <em>stale flags</em>: {@link #tagged} says that the page is
- *       untagged, although another task has just tagged it. The hook sees the truth again once it takes a lock or
- *       writes. That is why each such method here calls {@code staleFlags.end()}.
- * </ul>
+ * The kernel services that a design's hooks call. If a page has no tag storage yet, its tags are parked in
+ * {@link TagStorage}. A hook that sees {@code StaleTagFlags} sees the truth again once it takes a lock or writes, so
+ * each such method here calls {@code staleFlags.end()}.
  */
 public final class TagAccess implements ArchEnv {
     private final Geometry geometry;
@@ -54,10 +46,6 @@ public final class TagAccess implements ArchEnv {
 
     // ---- the tags of a page
 
-    /**
-     * Reads the page's tags into {@code packed}, two tags to a byte. These are the parked tags if there are any, or
-     * else the tags in the frame.
-     */
     @Override
     public void readTags(@PfnNo int pfn, byte[] packed) {
         byte[] parked = storage.parkedTags(pfn);
@@ -74,7 +62,6 @@ public final class TagAccess implements ArchEnv {
         if (storage.hasStorage(pfn)) {
             frames.writeTags(pfn, packed);
         } else {
-            // Park the tags.
             storage.parkTags(pfn, packed);
         }
     }
@@ -85,7 +72,6 @@ public final class TagAccess implements ArchEnv {
         if (storage.hasStorage(pfn)) {
             frames.zeroTags(pfn);
         } else {
-            // Park tags that are all zero.
             storage.parkTags(pfn, new byte[geometry.tagBytes()]);
         }
     }
@@ -123,7 +109,6 @@ public final class TagAccess implements ArchEnv {
         }
     }
 
-    /** Whether a task is in the middle of initialising the page's tags. */
     @Override
     public boolean tagsLocked(@PfnNo int pfn) {
         return frames.tagsLocked(pfn);
@@ -152,7 +137,6 @@ public final class TagAccess implements ArchEnv {
         staleFlags.end();
     }
 
-    /** The object through which the kernel runs a hook with stale flags. */
     public StaleTagFlags staleFlags() {
         return staleFlags;
     }
@@ -178,7 +162,6 @@ public final class TagAccess implements ArchEnv {
         };
     }
 
-    /** Whether the page is in the shmem file's page cache, or in the swap cache for one of the file's slots. */
     private boolean belongsToShmem(@PfnNo int pfn) {
         return cache.holds(pfn) || (frames.inSwapCache(pfn) && cache.holdsSlot(frames.slot(pfn)));
     }
@@ -198,7 +181,6 @@ public final class TagAccess implements ArchEnv {
         return mms.pte(mm, va);
     }
 
-    /** Whether the page at this offset of the shmem file is swapped out. */
     @Override
     public boolean fileSwapped(int offset) {
         return cache.slot(offset) != Ids.NO_SLOT;
@@ -216,17 +198,14 @@ public final class TagAccess implements ArchEnv {
 
     // ---- buffers for saved tags
 
-    /** The allocator of the buffers in which the design saves tags. */
     public TagBuffers buffers() {
         return buffers;
     }
 
-    /** Permits hooks to allocate, until {@link #endAllocations}. {@code injected} says which allocations fail. */
     public void beginAllocations(FailNth injected) {
         buffers.beginAllocations(injected);
     }
 
-    /** Forbids hooks to allocate. */
     public void endAllocations() {
         buffers.endAllocations();
     }

@@ -16,11 +16,7 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Allocates the buffers in which a design saves memory tags, and finds leaks and double frees. A <em>design</em> is the
- * mechanism under test for keeping tags across swap, and its <em>hooks</em> are the methods by which core mm calls it.
- *
- * <p>For example, before a page is written to swap, a hook takes a buffer from {@link #allocate} and fills it with the
- * page's tags. If no later hook passes that buffer to {@link #free}, {@link #reportLeaks} reports it.
+ * Allocates the buffers in which a design saves memory tags, and finds leaks and double frees.
  *
  * <p>A hook may allocate only if the kernel calls it between {@link #beginAllocations} and {@link #endAllocations}.
  */
@@ -32,29 +28,23 @@ public final class TagBuffers {
     private final Frames frames;
     private final SwapMap swap;
 
-    /** The buffers that are allocated and not freed yet, by identity. */
     private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /**
-     * The number of buffers that had already leaked when the checker saved the current <em>snapshot</em>, a copy of the
-     * kernel's state to which it can return. For example, a snapshot records that 3 buffers were allocated. When the
-     * design loads the snapshot, it allocates again the 2 buffers that it knows of. So 1 buffer had leaked.
+     * The buffers that had leaked before the current snapshot was saved: those that it counts, less those that the
+     * design allocates again as it loads.
      */
     private int leakedBeforeSnapshot;
 
-    /** Scratch space for the number of buffers in a snapshot. */
     private final byte[] snapshotByte = new byte[1];
 
-    /**
-     * Tests whether the design has lost its reference to one of the given live buffers. Null if
-     * {@link #findLostBuffersBy} has not been called.
-     */
+    /** Tests whether the design has lost its reference to one of the live buffers. */
     private @Nullable Predicate<Set<byte[]>> lostBufferTest;
 
     /** Which allocations of the running hook are made to fail. Null while allocations are forbidden. */
     private @Nullable FailNth injectedFailures;
 
-    /** The number of allocations that were tried since {@link #beginAllocations}. */
+    /** The allocations tried since {@code beginAllocations}. */
     private int allocations;
 
     TagBuffers(Geometry geometry, Frames frames, SwapMap swap) {
@@ -65,18 +55,16 @@ public final class TagBuffers {
 
     // ---- allocation
 
-    /** Permits allocations until {@link #endAllocations}, and counts them. {@code injected} says which are to fail. */
     void beginAllocations(FailNth injected) {
         injectedFailures = injected;
         allocations = 0;
     }
 
-    /** Forbids allocations. */
     void endAllocations() {
         injectedFailures = null;
     }
 
-    /** The number of allocations that were tried since the last {@link #beginAllocations}. */
+    /** Counts those tried since the last {@code beginAllocations}. */
     public int allocations() {
         return allocations;
     }
@@ -95,7 +83,6 @@ public final class TagBuffers {
         return !injected.fails(allocations);
     }
 
-    /** A new buffer for the saved tags of one page, or null if the allocation is made to fail. */
     byte @Nullable [] allocate() {
         if (!tryAllocation()) {
             return null;
@@ -117,24 +104,19 @@ public final class TagBuffers {
         }
     }
 
-    /** Whether the buffer is from {@link #allocate}, and not freed yet. */
     public boolean isAllocated(byte[] buffer) {
         return liveBuffers.contains(buffer);
     }
 
     // ---- leaks
 
-    /** Passes a message to {@code report} if the design has leaked a tag buffer. */
     public void reportLeaks(Consumer<String> report) {
         if (hasLostLiveBuffer() || hasLeakedBeforeSnapshot()) {
             report.accept("a tag buffer that was never freed");
         }
     }
 
-    /**
-     * Whether the design has leaked a buffer of {@link #liveBuffers}. {@link #lostBufferTest} decides that, if it is
-     * set. Otherwise a live buffer counts as leaked once no page can need saved tags any more.
-     */
+    /** Without a {@link #lostBufferTest}, a live buffer counts as leaked once no page can need saved tags any more. */
     private boolean hasLostLiveBuffer() {
         if (liveBuffers.isEmpty()) {
             return false;
@@ -142,12 +124,10 @@ public final class TagBuffers {
         return lostBufferTest == null ? !mayNeedSavedTags() : lostBufferTest.test(liveBuffers);
     }
 
-    /** Whether a buffer had leaked when the current snapshot was saved, and no page can need saved tags now. */
     private boolean hasLeakedBeforeSnapshot() {
         return leakedBeforeSnapshot > 0 && !mayNeedSavedTags();
     }
 
-    /** Sets the test of whether the design has lost any of the allocated buffers. */
     public void findLostBuffersBy(Predicate<Set<byte[]>> test) {
         lostBufferTest = test;
     }

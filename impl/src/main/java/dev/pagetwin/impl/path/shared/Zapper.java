@@ -6,8 +6,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * Clears PTEs and releases what they refer to, for the paths of all chapters. The path {@code vma.Zap} implements this
- * interface. Other paths reach it through {@link Core#zap}, so that a seeded bug in it affects them all.
+ * Clears PTEs and releases what they refer to, for the paths of all chapters. They reach {@code vma.Zap} through
+ * {@link Core#zap}, so that a seeded bug in it affects them all.
  */
 public interface Zapper {
     /** Starts zapping a range. munmap and exit remove its VMAs immediately; {@code MADV_DONTNEED} keeps them. */

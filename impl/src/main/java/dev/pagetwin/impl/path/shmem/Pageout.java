@@ -27,26 +27,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>To give up between two steps, reclaim calls {@link #putback}, which undoes {@link #isolate}.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Pageout extends KernelPath {
     /**
@@ -95,7 +75,6 @@ public class Pageout extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         long cleared = k.mms.clearPte(mm, va);
-        // If the PTE was dirty, mark the page dirty.
         k.release.keepDirty(cleared, pfn);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
@@ -119,7 +98,6 @@ public class Pageout extends KernelPath {
         }
         boolean isUnused = k.frames.refcount(pfn) == CACHED_AND_ISOLATED;
         if (isUnused) {
-            // Leave a hole in the file, and drop the page cache's reference. The next call drops the last one.
             k.cache.delete(k.cache.offset(pfn));
             k.release.put(pfn);
         }
@@ -132,7 +110,6 @@ public class Pageout extends KernelPath {
      * without a slot, or ENOMEM if saving tags fails.
      *
      * @param slot the slot to allocate, or {@link Ids#NO_SLOT} to make that allocation fail
-     * @param failingAllocations which of the arch hook's memory allocations are made to fail
      */
     public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
         Rejection rejection = writepageGuard(pfn, slot, failingAllocations);
@@ -160,7 +137,6 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires an isolated page that is neither mapped nor pinned, and a slot that can be allocated. */
     private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -215,7 +191,6 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a page that {@link #isolate} has locked. */
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.requireIsolatedBy(pfn, FolioLock.PAGEOUT);
     }

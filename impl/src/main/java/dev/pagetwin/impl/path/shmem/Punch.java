@@ -11,20 +11,13 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * {@code shmem_undo_range}: punches a hole of one page in the model's one shmem file, as {@code MADV_REMOVE} does.
- *
- * <p>{@code k} is the kernel's state. {@code k.cache} is the file's page cache, which holds a page, a swap slot or
- * nothing at each offset. {@code k.mms} holds the page tables of all address spaces, and {@code k.arch} the
- * architecture's hooks for memory tags. {@code mm} is the number of an address space, and {@code va} a virtual page
- * number. The protected methods exist so that a subclass can override one with a deliberate bug.
- */
+/** {@code shmem_undo_range}: punches a hole of one page in the model's one shmem file, as {@code MADV_REMOVE} does. */
 public class Punch extends KernelPath {
     public Punch(Core k) {
         super(k);
     }
 
-    /** Removes the page or the swap entry at the offset {@code off}, in pages. Returns a {@link ResultCode}. */
+    /** Removes the page or the swap entry at the offset {@code off}, in pages. */
     public long punch(int off) {
         @PfnNo int pfn = k.cache.page(off);
         Rejection rejection = pfn == Ids.NO_PFN ? null : guard(pfn);
@@ -33,25 +26,21 @@ public class Punch extends KernelPath {
         }
         @SlotNo int slot = k.cache.slot(off);
         if (pfn != Ids.NO_PFN) {
-            // The page is in memory. Unmap it, remove it from the page cache, and drop the page cache's reference.
             unmapMapping(pfn);
             k.cache.delete(off);
             k.release.put(pfn);
         } else if (slot != Ids.NO_SLOT) {
-            // The page is swapped out.
             k.cache.delete(off);
             freeSwap(off, slot);
         }
         return ResultCode.OK;
     }
 
-    /** Returns the reason to reject the punch if the page, or any PTE that maps it, is locked. Otherwise null. */
     private @Nullable Rejection guard(@PfnNo int pfn) {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
         }
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            // vas() is the number of virtual pages. mayMap is a quick test that skips most unrelated address spaces.
             for (int i = 0; i < k.geometry.vas() && k.mms.tables().mayMap(mm, pfn); i++) {
                 if (maps(mm, Ids.vpn(i), pfn) && k.calls.pteLocked(mm, Ids.vpn(i))) {
                     return Rejection.PTE_LOCKED;
@@ -72,7 +61,6 @@ public class Punch extends KernelPath {
             for (int i = 0; i < k.geometry.vas() && k.mms.tables().mayMap(mm, pfn); i++) {
                 @VpnNo int va = Ids.vpn(i);
                 if (maps(mm, va, pfn)) {
-                    // Tell the architecture that the PTE is about to go.
                     k.arch.zapPte(mm, va, k.mms.pte(mm, va));
                     k.mms.setPte(mm, va, PteCodec.NONE);
                     k.frames.removeRmap(pfn);

@@ -28,27 +28,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>After a miss, {@code SwapIn.read} reads the slot into the swap cache. Anonymous memory uses that step too.
  *   <li>{@link #swapIn} moves the page from the swap cache to the page cache.
  * </ol>
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Shmem extends KernelPath {
     public Shmem(Core k) {
@@ -59,7 +38,7 @@ public class Shmem extends KernelPath {
 
     /**
      * {@code mmap_region} and {@code shmem_mmap}: creates a shared VMA of {@code len} pages, which maps the file from
-     * the offset {@code off}. The VMA has {@code VM_MTE} if {@code mte} is set.
+     * the offset {@code off}.
      */
     public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
         Rejection rejection = k.guards.canBeginMmap(mm, va, len);
@@ -118,7 +97,6 @@ public class Shmem extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires an empty PTE, a VMA that permits the access, and an unlocked page in the page cache. */
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = canBeginSharedFault(mm, va);
         if (rejection != null) {
@@ -141,7 +119,6 @@ public class Shmem extends KernelPath {
         return k.mapping.waitsForTags(entry(mm, va, pfn, write)) ? Rejection.TAGS_LOCKED : null;
     }
 
-    /** Requires that a fault may begin at the address, and that its VMA is shared and readable. */
     private @Nullable Rejection canBeginSharedFault(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -154,7 +131,6 @@ public class Shmem extends KernelPath {
         return VmaFlags.prot(vma).readable() ? null : Rejection.NOT_PERMITTED;
     }
 
-    /** The PTE that a fault installs: with the VMA's full protection, and dirty for a write. */
     protected long entry(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ write);
@@ -179,7 +155,6 @@ public class Shmem extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
-        // Record the fault in progress. found is NO_PFN after a miss.
         k.calls.recordSwapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
@@ -201,12 +176,10 @@ public class Shmem extends KernelPath {
         if (isStillSwapped) {
             moveToPageCache(off, slot, pfn);
         }
-        // Drop the reference that the fault has held since lookup or read.
         k.release.put(pfn);
         return isStillSwapped ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Requires a fault that {@link #lookup} has begun, and whose page is ready to be moved. */
     private @Nullable Rejection swapInGuard(int mm) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -296,7 +269,6 @@ public class Shmem extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Swaps one entry in for swapoff, in the same way as a fault does. */
     protected void unuseEntry(int off, @SlotNo int slot, @PfnNo int pfn) {
         moveToPageCache(off, slot, pfn);
     }

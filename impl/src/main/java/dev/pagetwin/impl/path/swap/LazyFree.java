@@ -14,28 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * {@code MADV_FREE}, with which a process gives up the content of its pages. {@link #mark} makes a page clean and
- * <em>lazyfree</em>. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it
- * again.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code head} finds a folio's first page.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
- *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.geometry}: the sizes of the machine.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * lazyfree. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it again.
  */
 public class LazyFree extends KernelPath {
     public LazyFree(Core k) {
@@ -75,7 +54,6 @@ public class LazyFree extends KernelPath {
         k.zap.freeSwapAndCache(slot);
     }
 
-    /** Whether the page can become lazyfree. */
     private boolean canMark(int mm, @PfnNo int pfn) {
         if (k.frames.large(pfn) || isKsm(pfn)) {
             return false;
@@ -125,9 +103,7 @@ public class LazyFree extends KernelPath {
         return true;
     }
 
-    /** Whether the address space maps any page of the folio with a clean PTE. */
     private boolean mapsWithCleanPte(int mm, @PfnNo int head) {
-        // firstWithPage finds the next present PTE or migration entry in a range, or returns NO_VPN.
         @VpnNo int va = k.mms.firstWithPage(mm, /* first= */ 0, k.mms.lastVa());
         while (va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);
@@ -188,11 +164,10 @@ public class LazyFree extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Gives up on discarding a folio that is still needed: it is no longer lazyfree, and the step fails with EBUSY. */
     private long keepMapped(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.large(pfn)) {
             // Linux clears the PTE before it decides to give up, and then restores it. That is visible only in a large
-            // folio, where it breaks up a contpte block (a group of PTEs that share one TLB entry).
+            // folio, where it breaks up a contpte block.
             long cleared = k.mms.clearPte(mm, va);
             k.mms.setPte(mm, va, cleared);
         }
@@ -200,14 +175,12 @@ public class LazyFree extends KernelPath {
         return ResultCode.failed(Errno.EBUSY);
     }
 
-    /** Gives up on discarding a folio to which another CPU has just stored: marks it dirty, and fails with EBUSY. */
     public long keepRedirtied(@PfnNo int pfn) {
         k.frames.setDirty(pfn, true);
         k.frames.setLazyFree(pfn, false);
         return ResultCode.failed(Errno.EBUSY);
     }
 
-    /** Requires a present PTE or PMD, outside any mlocked VMA, whose folio is lazyfree and unlocked. */
     public @Nullable Rejection canDiscard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
         if (rejection != null) {
@@ -221,7 +194,6 @@ public class LazyFree extends KernelPath {
         return marked ? k.guards.requireNoMlock(mm, va, /* len= */ 1) : Rejection.NOT_LAZY_FREE;
     }
 
-    /** Whether the page has references other than its PTEs. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         return busy || k.frames.refcount(pfn) != k.pmd.mappingReferences(pfn);
     }

@@ -26,7 +26,6 @@ public class Readahead extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Reads the slot into a new swap cache page. */
     public static void intoCache(Core k, @SlotNo int slot, @PfnNo int pfn) {
         k.pages.alloc(pfn, /* zero= */ false, /* tagged= */ false);
         k.release.addToSwapCache(pfn, slot);

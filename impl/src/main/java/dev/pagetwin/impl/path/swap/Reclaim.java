@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #drop} frees the folio.
  * </ol>
  *
- * <p>{@link #putback} ends the isolation early. The swap device stores no memory tags, so the
- * architecture must save them elsewhere. It does that in {@link #unmap} if {@code k.arch.savesAtUnmap()} is true, and
- * otherwise in {@link #writeback}.
+ * <p>{@link #putback} ends the isolation early. The swap device stores no memory tags, so the architecture must save
+ * them elsewhere. It does that in {@link #unmap} if {@code k.arch.savesAtUnmap()} is true, and otherwise in
+ * {@link #writeback}.
  *
  * <p>For example, a page that one PTE maps is swapped out to a synchronous device:
  *
@@ -40,28 +40,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * writeback   swap entry     2         locked, clean, in swap cache    1
  * drop        swap entry     0         free                            1
  * </pre>
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- *   <li>{@code k.tuning}: the kernel's options.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Reclaim extends KernelPath {
     public Reclaim(Core k) {
@@ -91,7 +69,6 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a mapped anonymous folio that is not locked, pinned or in the swap cache, and free slots for it. */
     private @Nullable Rejection addToSwapGuard(@PfnNo int pfn, @SlotNo int slot) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -127,7 +104,6 @@ public class Reclaim extends KernelPath {
     /** {@code isolate_lru_folios}: isolates a folio that is in the swap cache already. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        // The folio must be in the swap cache, unlocked, and not under writeback.
         Rejection rejection = k.guards.requireCachedAndIdle(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -136,7 +112,7 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code putback_lru_folios}: reclaim gives up on the folio. It unlocks the folio and drops its own reference. */
+    /** {@code putback_lru_folios}: reclaim gives up on the folio. */
     public long putback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = requireIsolated(pfn);
@@ -147,7 +123,6 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Isolates the folio: takes a reference and the folio lock. */
     private void lockAndTakeReference(@PfnNo int pfn) {
         k.frames.get(pfn);
         k.frames.setLock(pfn, FolioLock.RECLAIM);
@@ -163,7 +138,7 @@ public class Reclaim extends KernelPath {
      * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM if {@code swap_duplicate} or saving
      * the tags fails, and with EBUSY if the page is exclusive and pinned.
      *
-     * @param dupFails whether to make {@code swap_duplicate}, which increments the slot's swap count, fail
+     * @param dupFails whether {@code swap_duplicate} fails
      * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
      *     failure is requested although the step saves no tags
      */
@@ -190,9 +165,8 @@ public class Reclaim extends KernelPath {
     }
 
     /**
-     * Lets the arch hooks save the page's tags. Then clears {@code PageAnonExclusive}, which Linux calls sharing the
-     * page. Returns null on success. If either part fails, undoes the caller's {@code swap_duplicate} and returns the
-     * errno.
+     * Lets the design save the page's tags, and then clears {@code PageAnonExclusive}. Returns null on success. If
+     * either fails, undoes the caller's {@code swap_duplicate} and returns the errno.
      */
     protected @Nullable Errno saveAndShare(
             int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
@@ -225,7 +199,6 @@ public class Reclaim extends KernelPath {
         return k.mapping.tryShare(pfn);
     }
 
-    /** Requires a present PTE of an isolated folio, outside any mlocked VMA. */
     private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth failingAllocations) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
@@ -240,15 +213,12 @@ public class Reclaim extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        // The step saves tags if the architecture saves them at unmap, the page has tags, the hook has something to
-        // save for this PTE, and swap_duplicate does not fail first.
         boolean savesTags =
                 k.arch.savesAtUnmap() && k.storage.hasTags(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
-    /** Requires a VMA without {@code VM_LOCKED}. */
     protected @Nullable Rejection rejectIfMlocked(int mm, @VpnNo int va) {
         return k.guards.requireNoMlock(mm, va, /* len= */ 1);
     }
@@ -258,15 +228,11 @@ public class Reclaim extends KernelPath {
         k.release.swapFree(slot);
     }
 
-    /**
-     * Undoes {@code swap_duplicate} for a pinned page. This equals {@link #undoSwapDuplicate}, but is separate so that
-     * a subclass can break one of the two error paths alone.
-     */
+    /** Separate from {@link #undoSwapDuplicate}, so that a seeded bug can break one of the two error paths alone. */
     protected void undoSwapDuplicateForPin(@SlotNo int slot) {
         k.release.swapFree(slot);
     }
 
-    /** Replaces the PTE with the swap entry, and drops the page's mapping and the PTE's reference. */
     protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long swapEntry) {
         long cleared = k.mms.clearPte(mm, va);
         keepDirty(cleared, pfn);
@@ -275,7 +241,6 @@ public class Reclaim extends KernelPath {
         k.release.put(pfn);
     }
 
-    /** Transfers the dirty bit of a removed PTE to its folio. */
     protected void keepDirty(long pte, @PfnNo int pfn) {
         k.release.keepDirty(pte, pfn);
     }
@@ -338,7 +303,6 @@ public class Reclaim extends KernelPath {
         k.swap.setData(slot, data);
     }
 
-    /** Requires an isolated folio that is dirty and fully unmapped. */
     private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -356,7 +320,6 @@ public class Reclaim extends KernelPath {
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
-    /** Whether any page of the folio has initialised tags. */
     private boolean anyTagged(@PfnNo int pfn) {
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             if (k.storage.hasTags(Ids.pfn(pfn + i))) {
@@ -366,7 +329,6 @@ public class Reclaim extends KernelPath {
         return false;
     }
 
-    /** Whether the folio is in the swap cache, and the swap count of each of its slots is 0. */
     protected boolean hasNoSwapEntries(@PfnNo int pfn) {
         return k.frames.inSwapCache(pfn) && !k.release.anySlotHasUsers(pfn);
     }
@@ -384,7 +346,6 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Clears {@code PG_writeback}. */
     protected void clearWritebackFlag(@PfnNo int pfn) {
         k.frames.setWriteback(pfn, false);
     }

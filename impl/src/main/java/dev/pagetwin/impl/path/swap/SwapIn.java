@@ -16,8 +16,7 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code do_swap_page}: a page fault on a swap entry. Other threads may run between the steps, and {@code k.calls}
- * holds the fault's address, slot and page meanwhile:
+ * {@code do_swap_page}: a page fault on a swap entry. Other threads may run between the steps:
  *
  * <ol>
  *   <li>{@link #lookup} searches the swap cache.
@@ -31,29 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * page in the swap cache. The child can no longer read the slot, so it runs {@link #retry} and faults again. This time
  * its lookup finds the page.
  *
- * <p>On a synchronous device, a read may <em>bypass</em> the swap cache: the page never enters it. Instead the fault
- * <em>claims</em> the slot: it sets {@code SWAP_HAS_CACHE}, so that no other thread reads or frees the slot.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.tuning}: the kernel's options.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * <p>On a synchronous device, a read may bypass the swap cache. The fault then claims the slot with
+ * {@code SWAP_HAS_CACHE}, so that no other thread reads or frees it.
  */
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
@@ -82,7 +60,6 @@ public class SwapIn extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
-        // Record the fault in progress. found is NO_PFN after a miss.
         k.calls.recordSwapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
@@ -114,21 +91,14 @@ public class SwapIn extends KernelPath {
             k.release.addToSwapCache(pfn, slot);
         }
         k.frames.setData(pfn, k.swap.data(slot));
-        // Tell the arch hooks that the slot was read.
         k.arch.swapSlotRead(slot);
         if (!bypass) {
-            // Also tell them which page of the swap cache now has the slot's data.
             k.arch.swapCacheRead(slot, pfn);
         }
-        // Record the new page in the fault in progress, for map().
         k.calls.recordSwapIn(mm, k.calls.va(mm), slot, pfn, bypass);
         return ResultCode.OK;
     }
 
-    /**
-     * Requires a fault without a page, a slot that nobody else has read, and a free frame. A bypass also needs a
-     * private VMA.
-     */
     private @Nullable Rejection readGuard(int mm, @PfnNo int pfn, boolean bypass) {
         Rejection rejection = requireFaultWithoutPage(mm);
         if (rejection != null) {
@@ -145,7 +115,6 @@ public class SwapIn extends KernelPath {
         return k.guards.canAllocate(pfn, isFaultInMteVma(mm));
     }
 
-    /** Requires a swap-in fault in progress that has no page yet. */
     public @Nullable Rejection requireFaultWithoutPage(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
@@ -155,7 +124,6 @@ public class SwapIn extends KernelPath {
         return hasPage ? Rejection.CACHED : null;
     }
 
-    /** Whether a read may bypass the swap cache: the device is synchronous, and the swap count is 1. */
     public boolean bypassesSwapCache(@SlotNo int slot) {
         return k.tuning.syncDevice() && k.swap.count(slot) == 1;
     }
@@ -170,11 +138,7 @@ public class SwapIn extends KernelPath {
         return finishFault(mm, /* allowWrite= */ false);
     }
 
-    /**
-     * Does the work of {@link #map}. {@code WritableSwapIn} and {@code LargeSwapIn} call it too.
-     *
-     * @param allowWrite whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only
-     */
+    /** @param allowWrite whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only */
     public long finishFault(int mm, boolean allowWrite) {
         Rejection rejection = canMap(mm);
         if (rejection != null) {
@@ -195,18 +159,15 @@ public class SwapIn extends KernelPath {
         boolean bypass = k.calls.bypassedSwapCache(mm);
         k.calls.end(mm);
         if (!folioUnchanged(pfn, slot, bypass) || !pteSame(mm, va, slot)) {
-            // Another thread has changed the swap cache or the PTE.
             abandonPage(pfn, slot, bypass);
             return ResultCode.failed(Errno.EAGAIN);
         }
         boolean isExclusive = isExclusive(k.mms.pte(mm, va), bypass);
-        // Set PageAnonExclusive again if the page is exclusive.
         k.mapping.restoreExclusiveFlag(pfn, isExclusive);
         mapPage(mm, va, slot, pfn, bypass, allowWrite);
         return ResultCode.OK;
     }
 
-    /** Gives up the fault's page, and its claim on the slot, so that the fault can start again. */
     private void abandonPage(@PfnNo int pfn, @SlotNo int slot, boolean bypass) {
         k.release.put(pfn);
         if (bypass) {
@@ -214,9 +175,6 @@ public class SwapIn extends KernelPath {
         }
     }
 
-    /**
-     * Requires a swap-in fault in a private VMA. The fault must have found or read its page, which must be unlocked.
-     */
     public @Nullable Rejection canMap(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
@@ -232,15 +190,11 @@ public class SwapIn extends KernelPath {
         return k.frames.locked(pfn) ? Rejection.FOLIO_LOCKED : null;
     }
 
-    /** Whether the page is still in the swap cache for the slot, or bypassed the swap cache. */
     protected boolean folioUnchanged(@PfnNo int pfn, @SlotNo int slot, boolean bypass) {
         return bypass || k.frames.slot(pfn) == slot;
     }
 
-    /**
-     * Whether the PTE is still a swap entry for the slot. The entry's exclusive bit needs no check: only fork would
-     * clear it, and fork waits until the fault has ended.
-     */
+    /** The entry's exclusive bit needs no check: only fork would clear it, and fork waits until the fault has ended. */
     public boolean pteSame(int mm, @VpnNo int va, @SlotNo int slot) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isSwap(pte) && k.swap.slot(pte) == slot;
@@ -269,8 +223,8 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Whether the page is exclusive, which means that no other process shares it. Either the swap entry says so, or the
-     * read has bypassed the swap cache, so that no other process can find the page.
+     * Either the swap entry says so, or the read has bypassed the swap cache, so that no other process can find the
+     * page.
      */
     public boolean isExclusive(long entry, boolean bypass) {
         return bypass || PteCodec.swapExclusive(entry);
@@ -281,13 +235,8 @@ public class SwapIn extends KernelPath {
         return k.frames.anonExclusive(pfn);
     }
 
-    /**
-     * Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}.
-     *
-     * @param allowWrite whether an exclusive page gets a writable PTE
-     */
+    /** Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}. */
     public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean allowWrite) {
-        // The PTE starts with at most read access.
         long pte = k.mapping.swapInPte(mm, va, pfn);
         if (allowWrite && mayWrite(pfn)) {
             Prot vmaProt = VmaFlags.prot(k.mms.vma(mm, va));
@@ -315,7 +264,6 @@ public class SwapIn extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // A retry is allowed only if the slot cannot be read.
         boolean isReadable = k.guards.canReadSlot(k.calls.slot(mm)) == null;
         if (isReadable) {
             return ResultCode.rejected(Rejection.SLOT_READABLE);
@@ -331,11 +279,10 @@ public class SwapIn extends KernelPath {
      * only {@link #read} and {@link #retry} of this class.
      */
     private boolean isFaultInSharedVma(int mm) {
-        // Only a shared VMA has a file offset. A private VMA has -1.
+        // A private VMA has the offset -1.
         return k.mms.offset(mm, k.calls.va(mm)) >= 0;
     }
 
-    /** Whether the fault in progress is in a VMA with {@code VM_MTE}. */
     public boolean isFaultInMteVma(int mm) {
         return VmaFlags.mte(k.mms.vma(mm, k.calls.va(mm)));
     }

@@ -13,13 +13,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The end of {@code do_swap_page}, in the case where the fault frees the swap slot before it installs the PTE. Linux
- * does that when swap is over half full, for example. {@link SwapIn} has begun the fault, and found or read its page.
+ * does that when swap is over half full, for example.
  *
  * <p>The work is split into two atomic steps, so that the checker can let another thread reuse the slot in between:
- * {@link #slot} frees the slot, and {@link #setPte} installs the PTE. Each step returns a {@link ResultCode}.
- *
- * <p>{@code mm} is the number of the faulting address space, and {@code k} is the kernel's state. {@code k.calls} holds
- * the fault's address, slot and page between the steps. {@code k.arch} has the architecture's hooks for memory tags.
+ * {@link #slot} frees the slot, and {@link #setPte} installs the PTE.
  */
 public class SwapInFree extends KernelPath {
     private final SwapIn swapIn;
@@ -50,15 +47,10 @@ public class SwapInFree extends KernelPath {
         // Linux leaves the stale swap entry in place, where the page table lock hides it from other threads. The model
         // clears it until the second step, because the checker compares each swap count with the entries that it finds.
         k.mms.setPte(mm, va, PteCodec.NONE);
-        // Record that the fault has only the second step left.
         k.calls.recordPteInstall(mm, va, slot, pfn);
         return ResultCode.OK;
     }
 
-    /**
-     * Returns the reason to reject {@link #slot}, or null if it may run. The fault's page must be a single page in the
-     * swap cache, and the PTE must still be an exclusive swap entry for the page's slot.
-     */
     private @Nullable Rejection slotGuard(int mm) {
         Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
@@ -85,11 +77,7 @@ public class SwapInFree extends KernelPath {
         return finishFault(mm, /* writable= */ false);
     }
 
-    /**
-     * Does the work of {@link #setPte}. {@code WritableSwapIn} calls this method too, to map the page writable.
-     *
-     * @param writable whether the PTE gets write access, if the VMA permits that
-     */
+    /** @param writable whether the PTE gets write access, if the VMA permits that */
     public long finishFault(int mm, boolean writable) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.INSTALLING);
         if (rejection != null) {
@@ -102,7 +90,6 @@ public class SwapInFree extends KernelPath {
         // Put back the stale swap entry that the first step cleared, so that the hooks find the same old PTE as in
         // Linux.
         k.mms.setPte(mm, va, k.swap.entry(slot, /* exclusive= */ true));
-        // Set PageAnonExclusive again.
         k.mapping.restoreExclusiveFlag(pfn, /* exclusive= */ true);
         swapIn.install(mm, va, slot, pfn, writable);
         return ResultCode.OK;

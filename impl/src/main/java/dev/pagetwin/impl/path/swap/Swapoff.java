@@ -12,10 +12,6 @@ import dev.pagetwin.spec.id.SwapDeviceState;
  * Starts and ends a {@code swapoff}. {@link #swapoff} starts it, and either {@link #finish} or {@link #interrupt} ends
  * it. In between, other classes empty the device: {@link Readahead} reads each slot into the swap cache, {@link Unuse}
  * maps the page, and {@link FreeSwap} takes it out of the swap cache.
- *
- * <p>Each public method is one atomic step, and returns a {@link ResultCode}. The step is <em>rejected</em>, and
- * changes nothing, if a precondition does not hold. {@code k} is the kernel's state, and {@code k.swap} its swap
- * devices. The protected methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Swapoff extends KernelPath {
     public Swapoff(Core k) {
@@ -36,8 +32,8 @@ public class Swapoff extends KernelPath {
     }
 
     /**
-     * {@code disable_swap_slots_cache_lock}: frees all slots in the swap slot cache, where unused slots wait to be
-     * freed. This covers every device, not only the device that is being removed.
+     * {@code disable_swap_slots_cache_lock}: frees all slots in the swap slot cache. This covers every device, not only
+     * the device that is being removed.
      */
     protected void drainSlotCache() {
         for (int device = 0; device < k.geometry.devices(); device++) {

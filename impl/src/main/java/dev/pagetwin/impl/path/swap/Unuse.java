@@ -15,18 +15,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * {@code unuse_pte}: swapoff replaces one swap entry with a PTE for the page. An earlier step has read the page into
  * the swap cache.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state, and {@code k.arch} has the architecture's hooks for memory tags. A method that returns a {@link Rejection}
- * checks preconditions: it returns the reason why {@link #unuse} cannot run now, or null if it can. The protected
- * methods exist so that a subclass can override one with a deliberate bug.
  */
 public class Unuse extends KernelPath {
     public Unuse(Core k) {
         super(k);
     }
 
-    /** Replaces the swap entry at the address, as one atomic step. Returns a {@link ResultCode}. */
     public long unuse(int mm, @VpnNo int va) {
         Rejection rejection = guard(mm, va);
         if (rejection != null) {
@@ -37,7 +31,6 @@ public class Unuse extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a swap entry on the device that swapoff is removing. The entry's page must be in the swap cache. */
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
         if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return Rejection.NO_SWAPOFF_RUNNING;
@@ -59,7 +52,6 @@ public class Unuse extends KernelPath {
         return pfn == Ids.NO_PFN ? Rejection.NOT_CACHED : folioGuard(mm, va, pfn);
     }
 
-    /** Requires a page that swapoff can map without waiting for another thread. */
     private @Nullable Rejection folioGuard(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
@@ -74,14 +66,12 @@ public class Unuse extends KernelPath {
 
     /** Restores the tags and maps the page. {@code swap_free} comes last, because it may free the saved tags. */
     protected void unusePte(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn) {
-        // Take a reference for the new PTE.
         k.frames.get(pfn);
         boolean exclusive = PteCodec.swapExclusive(k.mms.pte(mm, va));
         long newPte = k.mapping.swapInPte(mm, va, pfn);
         // Some architectures restore the tags in the first of these hooks, and others in the second.
         restore(newPte, slot, pfn);
         k.arch.restoreOne(mm, va, newPte, slot, pfn);
-        // Set PageAnonExclusive again if the swap entry has recorded it.
         k.mapping.restoreExclusiveFlag(pfn, exclusive);
         k.mapping.map(mm, va, newPte);
         swapFree(slot);

@@ -17,13 +17,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Handles a fault on a tagged page that has no memory for its tags yet ({@code arch_do_page_fault_on_access} and
+ * Handles a fault on a tagged page that has no tag storage yet ({@code arch_do_page_fault_on_access} and
  * {@code reserve_tag_storage}).
  *
- * <p>Hardware keeps the tags of each page in a fixed <em>block</em> of other memory, the page's <em>tag storage</em>.
- * The kernel lends a block out for ordinary data until a page needs it. The block must then be <em>reserved</em>:
- * emptied, and kept for tags. Until then the page is mapped by a <em>fault-on-access</em> PTE, which is {@code
- * PROT_NONE}. The fault on such a PTE has these steps:
+ * <p>Until its blocks are reserved, the page is mapped by a fault-on-access PTE, which is {@code PROT_NONE}. The fault
+ * on such a PTE has these steps:
  *
  * <ol>
  *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
@@ -32,32 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #map} makes the PTE accessible.
  * </ol>
  *
- * <p>For example, mprotect turns on tagging for a page p1, whose block p8 is lent out and holds another process's data.
- * The first access to p1 faults, and {@link #reserve} begins. {@link #claim} is rejected until other steps have
- * migrated the data out of p8. Then it succeeds, and {@link #map} lets the access go on.
- *
  * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
  *
- * <p>{@link TaggedAlloc} begins reservations too, for a <em>new folio</em> that a fault has allocated but not yet
- * mapped. Those also continue with {@link #claim} or {@link #fail}.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * <p>{@link TaggedAlloc} begins reservations too, for a new folio that a fault has allocated but not yet mapped. Those
+ * also continue with {@link #claim} or {@link #fail}.
  */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
@@ -92,15 +68,13 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
-        // Keep new data out of all the folio's blocks.
         k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
-        // Record the reservation in progress. That record also serves as the tag storage mutex.
+        // The record of the reservation also serves as the tag storage mutex.
         k.calls.recordReservation(mm, va, pfn, firstBlock, /* allocating= */ false);
         return ResultCode.OK;
     }
 
-    /** Requires a present, tagged PTE whose folio has no tag storage but can get it, and a free mutex. */
     private @Nullable Rejection reserveGuard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -165,14 +139,12 @@ public class Storage extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Gives the folio its tag storage, maps it if it is a new folio, and ends the fault. */
     private void finishReservation(int mm, @PfnNo int pfn) {
         k.storage.finishReservation(pfn);
         boolean isNewFolio = k.calls.allocating(mm);
         if (isNewFolio) {
             k.mapping.mapForWriteFault(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
-            // Drop the reference that reserve() took.
             k.release.put(pfn);
         }
         k.calls.end(mm);
@@ -229,12 +201,10 @@ public class Storage extends KernelPath {
         return hasOtherReferences ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Frees a new folio for which no tag storage could be reserved. */
     protected void freeNewFolio(@PfnNo int pfn) {
         k.release.put(pfn);
     }
 
-    /** Whether a busy block is tried again after this many failed attempts. */
     protected boolean shouldRetry(int tries) {
         return tries < Calls.MAX_TRIES;
     }
@@ -266,7 +236,6 @@ public class Storage extends KernelPath {
         return ResultCode.failed(isolated ? Errno.EBUSY : Errno.EAGAIN);
     }
 
-    /** Whether the folio is pinned. */
     protected boolean isPinned(@PfnNo int pfn) {
         return k.frames.pincount(pfn) > 0;
     }
@@ -279,7 +248,6 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // Build the PTE with the VMA's protection, as mprotect does.
         long newPte = mprotect.withVmaProtection(k.mms.pte(mm, va), k.mms.vma(mm, va));
         if (!hasTagStorage(PteCodec.pfn(newPte))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
@@ -311,13 +279,11 @@ public class Storage extends KernelPath {
         return k.storage.folioTaggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
     }
 
-    /** Requires a fault-on-access PTE that is not part of a PMD mapping. */
     private @Nullable Rejection requireFaultOnAccess(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
             return rejection;
         }
-        // isWaiting means that the PTE is fault-on-access.
         if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
             return Rejection.NOT_WAITING;
         }

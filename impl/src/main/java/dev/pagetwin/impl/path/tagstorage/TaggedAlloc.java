@@ -11,22 +11,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Begins a write fault in a {@code VM_MTE} VMA, in the case where the new folio must wait for memory for its tags.
- *
- * <p>Hardware keeps a folio's tags in fixed <em>blocks</em> of other memory, the folio's <em>tag storage</em>. The
- * kernel lends unused blocks out for ordinary data. To <em>reserve</em> a lent block for tags, it must first migrate
- * that data away. This class allocates the folio and starts the reservation. {@link Storage} then either completes the
- * reservation and maps the folio, or fails and frees the folio.
- *
- * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} the virtual page of the
- * fault. The caller chooses the frame {@code pfn} to allocate. The public methods return a {@link ResultCode}.
+ * Begins a write fault in a {@code VM_MTE} VMA whose new folio must wait for tag storage. {@link Storage} then either
+ * completes the reservation and maps the folio, or fails and frees it.
  */
 public class TaggedAlloc extends KernelPath {
     public TaggedAlloc(Core k) {
         super(k);
     }
 
-    /** Allocates one page, and starts to reserve its block. */
     public long small(int mm, @VpnNo int va, @PfnNo int pfn) {
         return large(mm, va, /* order= */ 0, pfn);
     }
@@ -38,10 +30,8 @@ public class TaggedAlloc extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         alloc(pfn, order);
-        // Keep new data out of the folio's blocks.
         k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
-        // Record the fault in progress, so that Storage can continue it.
         k.calls.recordReservation(mm, va, pfn, firstBlock, /* allocating= */ true);
         return ResultCode.OK;
     }
@@ -54,9 +44,8 @@ public class TaggedAlloc extends KernelPath {
         k.pages.alloc(pfn, order, /* zero= */ true, /* tagged= */ false);
     }
 
-    /** Checks the preconditions of {@link #large}. Returns the reason to reject the fault, or null if it may run. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        // Require an aligned, writable range with empty PTEs. NO_PFN skips the test of the frames, which follows below.
+        // NO_PFN skips the test of the frames, which follows below.
         Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != null) {
             return rejection;

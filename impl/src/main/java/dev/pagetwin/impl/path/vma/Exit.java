@@ -26,7 +26,6 @@ public class Exit extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** The number of other address spaces that are not exiting. */
     private int otherLiveProcesses(int mm) {
         int others = 0;
         for (int other = 0; other < k.geometry.mms(); other++) {

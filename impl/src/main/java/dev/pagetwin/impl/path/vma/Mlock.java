@@ -18,7 +18,6 @@ public class Mlock extends KernelPath {
         return change(mm, va, len, /* locked= */ true);
     }
 
-    /** Sets or clears {@code VM_LOCKED} on the range. */
     protected long change(int mm, @VpnNo int va, int len, boolean locked) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {

@@ -21,40 +21,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>If the new PTE makes the tags of an untagged page accessible, the tags must be initialised first.
  * {@link #clearTags} zeroes them, and {@link #changePte} then marks them valid. These are separate steps so that the
  * checker can explore a race: another process that shares the page may try to initialise its tags at the same time.
- *
- * <p>For example, turning on tagging for two present, untagged pages takes five steps: {@code mprotect}, and then
- * {@code clearTags} and {@code changePte} for each page. If the pages are tagged already, it takes three.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.frames}: the page frames.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Mprotect extends KernelPath {
     public Mprotect(Core k) {
         super(k);
     }
 
-    /**
-     * Gives the VMAs of the range their new protection, and starts to change the PTEs.
-     *
-     * @param mte whether to turn on memory tagging ({@code PROT_MTE})
-     */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {
@@ -67,7 +39,6 @@ public class Mprotect extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Changes the VMA flags of the range. Consecutive pages that have equal flags are changed together. */
     private void changeVmas(int mm, @VpnNo int first, int len, Prot prot, boolean mte) {
         int done = 0;
         while (done < len) {
@@ -78,7 +49,7 @@ public class Mprotect extends KernelPath {
         }
     }
 
-    /** The new flags of a VMA. Once {@code VM_MTE} is set, mprotect cannot clear it. */
+    /** Once {@code VM_MTE} is set, mprotect cannot clear it. */
     protected byte newVmaFlags(byte vma, Prot prot, boolean mte) {
         return VmaFlags.changed(vma, prot, mte || VmaFlags.mte(vma));
     }
@@ -105,14 +76,11 @@ public class Mprotect extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
-        // Takes PG_mte_lock and zeroes the tags.
         k.arch.clearTags(PteCodec.pfn(computeNewPte(mm, va)));
-        // Stay at the same PTE, and record that this step has run.
         k.calls.recordMprotect(mm, va, k.calls.last(mm), /* clearing= */ true);
         return ResultCode.OK;
     }
 
-    /** Checks the preconditions for initialising the tags of the next page. */
     @Nullable
     Rejection canClearTags(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.PROTECTING);
@@ -134,10 +102,6 @@ public class Mprotect extends KernelPath {
         return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
-    /**
-     * Whether the page's tags must be initialised before this PTE is installed. That is so if the PTE gives access to
-     * the tags, and the page has memory for tags but is not tagged yet.
-     */
     public boolean needsTagInit(long newPte) {
         @PfnNo int pfn = PteCodec.pfn(newPte);
         return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.hasTags(pfn);
@@ -145,14 +109,12 @@ public class Mprotect extends KernelPath {
 
     // ---- PTE update
 
-    /** Gives the next PTE, PMD or migration entry the VMA's protection, and advances the call. */
     public long changePte(int mm) {
         Rejection rejection = canChangePte(mm);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
-        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, va);
         if (k.mms.isPmdMapped(mm, va)) {
             changeHugePmd(mm, va);
@@ -163,7 +125,6 @@ public class Mprotect extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Checks the preconditions for changing the next PTE or PMD. */
     public @Nullable Rejection canChangePte(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.PROTECTING);
         if (rejection != null) {
@@ -175,7 +136,6 @@ public class Mprotect extends KernelPath {
             return null;
         }
         @VpnNo int va = k.calls.va(mm);
-        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, va);
         for (int i = 0; i < pages; i++) {
             // The step must wait if the new PTE would give access to tags that another task is still initialising.
@@ -194,12 +154,10 @@ public class Mprotect extends KernelPath {
         if (PteCodec.isPresent(k.mms.pte(mm, va))) {
             k.pmd.change(mm, va, computeNewPte(mm, va));
         } else {
-            // The PMD is a migration entry.
             k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
         }
     }
 
-    /** Changes a PTE that maps an ordinary page or the zero page, or is a migration entry. */
     private void changeOnePte(int mm, @VpnNo int va) {
         long newPte = computeNewPte(mm, va);
         boolean mapsOrdinaryPage = newPte != PteCodec.NONE;
@@ -222,11 +180,9 @@ public class Mprotect extends KernelPath {
         }
     }
 
-    /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
     private void commit(int mm, @VpnNo int va, long oldPte, long newPte) {
         // If the PTE is tagged but its page has no memory for tags yet, the entry is made inaccessible.
         long entry = k.mapping.withStorageCheck(newPte);
-        // Call the set_pte_at hook.
         k.mapping.syncTags(mm, va, entry);
         k.mms.tables().modifyProtCommit(mm, va, oldPte, entry, /* count= */ 1);
     }
@@ -245,7 +201,6 @@ public class Mprotect extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(newPte);
         Runnable zeroTags = () -> k.arch.clearTags(pfn);
         Runnable installPte = () -> commit(mm, va, oldPte, newPte);
-        // Run both actions. To each, the page looks untagged until the action takes a lock or writes.
         k.tagAccess.staleFlags().resume(pfn, zeroTags, installPte);
     }
 
@@ -256,16 +211,13 @@ public class Mprotect extends KernelPath {
     private void changeMigration(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         boolean shared = VmaFlags.shared(k.mms.vma(mm, va));
-        // Both new entries are read-only. In a shared VMA the entry is also not exclusive, as no shmem page is.
+        // In a shared VMA the entry is not exclusive, as no shmem page is.
         k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
     }
 
     // ---- the new value of a PTE
 
-    /**
-     * Computes the value that mprotect will give the PTE. Returns {@link PteCodec#NONE} if the PTE maps no ordinary
-     * page, for example because it is a migration entry or maps the zero page.
-     */
+    /** Returns {@link PteCodec#NONE} if the PTE maps no ordinary page, such as a migration entry or the zero page. */
     private long computeNewPte(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? withVmaProtection(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
@@ -282,7 +234,6 @@ public class Mprotect extends KernelPath {
         return k.frames.anonExclusive(pfn);
     }
 
-    /** The PTE with the VMA's protection, without write access unless {@code writable}. */
     public long withVmaProtection(long pte, byte vma, boolean writable) {
         Prot prot = VmaFlags.prot(vma).min(writable ? Prot.RW : Prot.RO);
         long youngPte = PteCodec.present(PteCodec.pfn(pte), prot, VmaFlags.mte(vma), PteCodec.isDirty(pte));

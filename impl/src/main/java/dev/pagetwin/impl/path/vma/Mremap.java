@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * {@code mremap} and {@code move_page_tables}: resizes a VMA in place, or moves it. Lengths are in pages. If the VMA
- * shrinks, the pages beyond its new length are its <em>truncated tail</em>.
+ * shrinks, the pages beyond its new length are its truncated tail.
  *
  * <p>A move takes several steps. For example, the 4 pages from address 0 move to address 8, and shrink to 3 pages:
  *
@@ -27,27 +27,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
- *
- * <p>The model has no VMA objects. It stores the VMA flags and the file offset of each virtual page. So to add or
- * remove a VMA is to set or clear those values for a range of pages.
- *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
- *
- * <ul>
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
- *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.geometry}: the sizes of the machine.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
  */
 public class Mremap extends KernelPath {
     public Mremap(Core k) {
@@ -67,17 +46,14 @@ public class Mremap extends KernelPath {
         if (to != Ids.NO_VPN) {
             beginMove(mm, va, oldLen, newLen, to);
         } else if (newLen < oldLen) {
-            // Shrink in place: begin a munmap of the truncated tail.
             k.zap.begin(mm, Ids.vpn(va + newLen), Ids.vpn(va + oldLen - 1), ZapReason.MUNMAP);
         } else {
-            // Grow in place.
             int addedPages = newLen - oldLen;
             addVma(mm, va + oldLen, addedPages, /* template= */ va, /* offsetFromTemplate= */ oldLen);
         }
         return ResultCode.OK;
     }
 
-    /** Checks the preconditions of {@link #mremap}. */
     private @Nullable Rejection mremapGuard(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, oldLen);
         if (rejection != null) {
@@ -108,10 +84,6 @@ public class Mremap extends KernelPath {
         return inPlace && isAnyMapped(mm, va + oldLen, newLen - oldLen) ? Rejection.ALREADY_MAPPED : null;
     }
 
-    /**
-     * Whether the {@code count} pages from {@code first} belong to one VMA. Their flags must be equal. If they map the
-     * shmem file, their file offsets must also be consecutive.
-     */
     private boolean isInOneVma(int mm, @VpnNo int first, int count) {
         int pagesWithEqualFlags = k.mms.vmaRunLength(mm, first, count);
         if (pagesWithEqualFlags < count) {
@@ -130,7 +102,6 @@ public class Mremap extends KernelPath {
         return true;
     }
 
-    /** Whether any of the {@code count} pages from {@code first} has a VMA. */
     private boolean isAnyMapped(int mm, int first, int count) {
         for (int i = 0; i < count; i++) {
             if (VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(first + i)))) {
@@ -140,14 +111,13 @@ public class Mremap extends KernelPath {
         return false;
     }
 
-    /** Removes the VMAs of the destination and of the truncated tail, and leaves their PTEs for {@link #clear}. */
     private void beginMove(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
         splitHuge(mm, va, oldLen, newLen, to);
         k.mms.removeVmas(mm, to, newLen);
         if (newLen < oldLen) {
             k.mms.removeVmas(mm, va + newLen, oldLen - newLen);
         }
-        // Record the call. There is no next PTE to move until both ranges are empty.
+        // There is no next PTE to move until both ranges are empty.
         k.calls.recordMremap(mm, va, oldLen, to, newLen, /* next= */ Ids.NO_VPN, /* back= */ false);
         beginMovingIfCleared(mm);
     }
@@ -155,7 +125,6 @@ public class Mremap extends KernelPath {
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
     protected void splitHuge(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
         @VpnNo int lastKept = Ids.vpn(va + Math.min(oldLen, newLen) - 1);
-        // Split at the ends of the destination, of the old range, and of the part of the old range that is kept.
         k.pmd.splitAcross(mm, to, Ids.vpn(to + newLen - 1));
         k.pmd.splitAcross(mm, va, Ids.vpn(va + oldLen - 1));
         k.pmd.splitAcross(mm, va, lastKept);
@@ -209,12 +178,10 @@ public class Mremap extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether the mremap in progress is past its {@link #clear} steps, and so has a next PTE to move. */
     private boolean hasBegunMovingPtes(int mm) {
         return k.calls.mremapNext(mm) != Ids.NO_VPN;
     }
 
-    /** The lowest populated PTE of the destination and the truncated tail, or {@link Ids#NO_VPN}. */
     protected @VpnNo int nextPteToZap(int mm) {
         int from = k.calls.va(mm);
         int to = k.calls.mremapDestination(mm);
@@ -263,7 +230,6 @@ public class Mremap extends KernelPath {
         @VpnNo int from = k.calls.mremapNext(mm);
         int pagesFromStart = from - k.calls.va(mm);
         @VpnNo int to = Ids.vpn(k.calls.mremapDestination(mm) + pagesFromStart);
-        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, from);
         if (pages > 1) {
             k.pmd.move(mm, from, to);
@@ -274,15 +240,13 @@ public class Mremap extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Moves one PTE or swap entry, and tells the arch hooks. */
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Linux's generic code may copy this bit to the
-        // new address, where it is wrong. Copy it here too, to test that arm64's code removes it.
+        // Linux's generic code may copy PTE_CONT to the new address, where it is wrong. Copy it here too, to test that
+        // arm64's code removes it.
         boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
         k.mms.setPte(mm, to, pte);
-        // If a page was pinned through the old address, record that this address no longer maps it.
         k.mms.pins().markUnmapped(mm, from);
         k.arch.movePte(mm, from, to, pte);
     }
@@ -316,7 +280,6 @@ public class Mremap extends KernelPath {
         }
     }
 
-    /** The first PTE from {@code from} to {@code last} that has to be moved, or {@link Ids#NO_VPN}. */
     protected @VpnNo int nextToMove(int mm, int from, @VpnNo int last) {
         return k.mms.firstPopulated(mm, from, last);
     }

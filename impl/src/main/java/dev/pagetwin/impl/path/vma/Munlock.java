@@ -3,7 +3,6 @@ package dev.pagetwin.impl.path.vma;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** {@code munlock}: the opposite of {@link Mlock}. */
 public class Munlock extends Mlock {
     public Munlock(Core k) {
         super(k);

@@ -14,13 +14,8 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * Clears the PTEs of a range for munmap, exit and {@code MADV_DONTNEED}, as {@code zap_pte_range} does. The work takes
- * several steps, and other kernel code may run between them. {@link #begin} records the range in {@code k.calls}, the
- * table of system calls in progress. Each {@link #zap} then clears one PTE or PMD and releases its page or swap slot,
- * until the range is empty.
- *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.mms} holds the address spaces, and {@code k.arch} is the
- * architecture's code. The small protected methods exist so that a subclass can override them to plant a bug.
+ * Clears the PTEs of a range for munmap, exit and {@code MADV_DONTNEED}, as {@code zap_pte_range} does. Each
+ * {@link #zap} clears one PTE or PMD and releases its page or swap slot.
  */
 public class Zap extends KernelPath implements Zapper {
     public Zap(Core k) {
@@ -29,7 +24,6 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
-        // Split any PMD mapping that lies only partly in the range.
         k.pmd.splitAcross(mm, first, last);
         // MADV_DONTNEED leaves the range mapped, whereas munmap and exit do not.
         if (reason != ZapReason.DONTNEED) {
@@ -41,7 +35,6 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public long zap(int mm) {
-        // The rejection is null if this address space has a zap in progress.
         Rejection rejection = k.guards.requireCall(mm, CallKind.ZAPPING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -80,7 +73,6 @@ public class Zap extends KernelPath implements Zapper {
 
     /** Releases the process's pins, as closing its files on exit does. */
     protected void unpinAll(int mm) {
-        // The scan stops early once no pin is left.
         for (int va = 0; va <= k.mms.lastVa() && !k.mms.pins().isEmpty(); va++) {
             if (k.mms.pins().page(mm, Ids.vpn(va)) != Ids.NO_PFN) {
                 k.release.unpin(mm, Ids.vpn(va));
@@ -88,12 +80,9 @@ public class Zap extends KernelPath implements Zapper {
         }
     }
 
-    /** Clears one PTE of any kind, and releases what it referred to. */
     protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
-        // Tell the architecture's code that the PTE is about to be cleared.
         k.arch.zapPte(mm, va, k.mms.pte(mm, va));
         long pte = clear(mm, va, reason);
-        // If a page was pinned through this address, record that the address no longer maps it.
         k.mms.pins().markUnmapped(mm, va);
         if (PteCodec.isPresent(pte)) {
             zapPresent(pte, PteCodec.pfn(pte));
@@ -111,7 +100,7 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public void zapPresent(long pte, @PfnNo int pfn) {
-        if (k.cache.holds(pfn)) { // a shmem page, in the page cache
+        if (k.cache.holds(pfn)) {
             keepDirty(pte, pfn);
         }
         removeRmap(pfn);

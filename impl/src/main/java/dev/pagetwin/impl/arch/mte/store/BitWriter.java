@@ -1,16 +1,13 @@
 package dev.pagetwin.impl.arch.mte.store;
 
-/** Writes a sequence of bits into a byte array, filling each byte from its lowest bit. Can be used again and again. */
+/** Writes a sequence of bits into a byte array, filling each byte from its lowest bit. */
 final class BitWriter {
-    /** The bits that were appended, but do not fill a byte yet. */
     private long pendingBits;
 
     private int pendingBitCount;
 
-    /** The index of the next output byte. */
     private int writeAt;
 
-    /** Starts a new sequence at this index of the output. */
     void startAt(int at) {
         pendingBits = 0;
         pendingBitCount = 0;

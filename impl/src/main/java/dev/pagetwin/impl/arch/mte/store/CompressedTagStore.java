@@ -4,9 +4,8 @@ import dev.pagetwin.impl.arch.Scratch;
 import java.util.Arrays;
 
 /**
- * Stores the memory tags of swapped-out pages in compressed form. {@link TagRuns} run-length encodes a page's tags. A
- * {@link SlotIndex} maps each key (a swap entry) to an <em>index value</em>, a long. The low two bits of that value are
- * its <em>kind</em>, which says where the encoding is:
+ * Stores saved tags in compressed form. {@link TagRuns} run-length encodes a page's tags. A {@link SlotIndex} maps each
+ * swap entry to a long, its index value. The low two bits of that value are its kind, which says where the encoding is:
  *
  * <ul>
  *   <li>{@link #INLINE}: the encoding has at most 62 bits, and is in the other bits of the index value.
@@ -14,8 +13,8 @@ import java.util.Arrays;
  *       size class, and bits 8 and up the object's number.
  * </ul>
  *
- * <p>If the encoding fits no size class smaller than the <em>raw</em> (uncompressed) tags, these are stored instead, in
- * a slab of their own. So a page never costs more than its raw tags plus the index value.
+ * <p>If the encoding fits no size class smaller than the raw tags, these are stored instead, in a slab of their own. So
+ * a page never costs more than its raw tags plus the index value.
  */
 public final class CompressedTagStore implements SavedTagStore {
     /** The object sizes of the slab size classes, in bytes. */
@@ -29,7 +28,6 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final int INLINE = 1;
     private static final int IN_SLAB = 2;
 
-    /** What the index returns for a key without saved tags. */
     private static final long ABSENT = 0;
 
     private final int tagBytes;
@@ -37,15 +35,13 @@ public final class CompressedTagStore implements SavedTagStore {
     @Scratch
     private final TagRuns codec;
 
-    /** A slab for each size class that is smaller than the raw tags. */
     private final Slab[] classSlabs;
 
-    /** The slab for raw tags. Its size class is {@code classSlabs.length}. */
+    /** The size class of raw tags is {@code classSlabs.length}. */
     private final Slab raw;
 
     private final SlotIndex index = new SlotIndex();
 
-    /** The number of encodings that are stored inline. */
     private int inlined;
 
     /** @param tagBytes the size of a page's raw tags, which are packed two to a byte */
@@ -53,7 +49,6 @@ public final class CompressedTagStore implements SavedTagStore {
         this(tagBytes, new TagRuns(2 * tagBytes));
     }
 
-    /** @param codec a codec for pages of {@code 2 * tagBytes} tags */
     public CompressedTagStore(int tagBytes, TagRuns codec) {
         this.tagBytes = tagBytes;
         this.codec = codec;
@@ -74,20 +69,15 @@ public final class CompressedTagStore implements SavedTagStore {
         return true;
     }
 
-    /** Returns the index value that holds the encoding of the tags that were just measured. */
     private long storeInline() {
         inlined++;
         return (codec.encodeAsLong() << KIND_BITS) | INLINE;
     }
 
-    /**
-     * Stores the tags that were just measured in a slab object, and returns the index value.
-     *
-     * @param bits the size of their encoding
-     */
+    /** @param bits the size of their encoding */
     private long storeInSlab(byte[] packed, int bits) {
         int size = (bits + Byte.SIZE - 1) / Byte.SIZE;
-        // Find the smallest class that fits. If none does, sizeClass ends at classSlabs.length, which means "raw".
+        // If no class fits, sizeClass ends at classSlabs.length, which means "raw".
         int sizeClass = 0;
         while (sizeClass < classSlabs.length && classSlabs[sizeClass].objectBytes() < size) {
             sizeClass++;
@@ -119,7 +109,6 @@ public final class CompressedTagStore implements SavedTagStore {
         return (int) (value >>> OBJECT_SHIFT);
     }
 
-    /** Frees what an index value refers to. */
     private void release(long value) {
         if ((value & KIND_MASK) == IN_SLAB) {
             slabOf(value).free(objectOf(value));

@@ -14,14 +14,12 @@ package dev.pagetwin.impl.arch.mte.store;
 final class ExpGolomb {
     private ExpGolomb() {}
 
-    /** The size in bits of a length's code. */
     static int sizeOf(int length, int k) {
         int topBit = highestSetBit(length - 1 + (1 << k));
         // There are topBit - k zeroes, a 1 bit, and topBit low bits.
         return 2 * topBit - k + 1;
     }
 
-    /** Appends the code of a length. */
     static void write(BitWriter writer, byte[] out, int length, int k) {
         int value = length - 1 + (1 << k);
         int topBit = highestSetBit(value);
@@ -31,7 +29,6 @@ final class ExpGolomb {
         writer.append(out, afterZeroes << zeroes, zeroes + 1 + topBit);
     }
 
-    /** Decodes the length whose code is at the start of {@code bits}. */
     static int firstLength(long bits, int k) {
         int zeroes = Long.numberOfTrailingZeros(bits);
         int topBit = k + zeroes;
@@ -40,7 +37,6 @@ final class ExpGolomb {
         return value + 1 - (1 << k);
     }
 
-    /** The size in bits of the code at the start of {@code bits}. */
     static int sizeOfFirst(long bits, int k) {
         int zeroes = Long.numberOfTrailingZeros(bits);
         int topBit = k + zeroes;

@@ -7,7 +7,6 @@ public final class MapTagStore implements SavedTagStore {
     private final int tagBytes;
     private final LongObjectHashMap<byte[]> saved = new LongObjectHashMap<>();
 
-    /** @param tagBytes the size of a page's packed tags */
     public MapTagStore(int tagBytes) {
         this.tagBytes = tagBytes;
     }

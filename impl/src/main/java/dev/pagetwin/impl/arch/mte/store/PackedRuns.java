@@ -6,16 +6,14 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Converts between a page's tags and its <em>runs</em>, the sequences of granules with the same tag. A granule is the
- * 16 bytes of memory that share a 4-bit tag. The page's tags are <em>packed</em>: two to a byte, with the even granule
- * in the low half.
+ * Converts between a page's tags and its runs, the sequences of granules with the same tag. Tags are packed two to a
+ * byte, with the even granule in the low half.
  */
 final class PackedRuns {
     private static final int TAG_BITS = 4;
     private static final int TAG_MASK = (1 << TAG_BITS) - 1;
     private static final int TAGS_PER_LONG = Long.SIZE / TAG_BITS;
 
-    /** Reads and writes eight bytes of an array as one little-endian long. */
     private static final VarHandle LITTLE_ENDIAN_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -25,7 +23,6 @@ final class PackedRuns {
      * Finds the runs of a page, and returns their number. For example, the tags 0 0 5 5 5 0 form three runs, with the
      * tags 0, 5 and 0, and the lengths 2, 3 and 1.
      *
-     * @param tagsOut receives the tag of each run
      * @param lengthsOut receives the length of each run, in granules
      */
     static int find(byte[] packed, int granules, byte[] tagsOut, int[] lengthsOut) {
@@ -42,20 +39,17 @@ final class PackedRuns {
             long predecessors = (word << TAG_BITS) | previous;
             long changed = word ^ predecessors;
             while (changed != 0) {
-                // Find the lowest nibble that is not 0.
                 int nibble = Long.numberOfTrailingZeros(changed) / TAG_BITS;
                 int bitOffset = nibble * TAG_BITS;
                 lengthsOut[run] = granule + nibble - runStart;
                 run++;
                 runStart = granule + nibble;
                 tagsOut[run] = (byte) ((word >>> bitOffset) & TAG_MASK);
-                // Clear that nibble.
                 changed &= ~((long) TAG_MASK << bitOffset);
             }
             // The last tag of this word precedes the first tag of the next word.
             previous = (int) (word >>> (Long.SIZE - TAG_BITS));
         }
-        // Compare the last few granules one by one.
         for (; granule < granules; granule++) {
             int tag = NibbleTags.get(packed, /* base= */ 0, granule);
             if (tag != previous) {
@@ -77,7 +71,6 @@ final class PackedRuns {
     static void fill(byte[] packed, int from, int to, int tag) {
         int granule = from;
         if (granule % 2 != 0 && granule < to) {
-            // The run starts in the high half of a byte.
             packed[granule / 2] = (byte) ((packed[granule / 2] & TAG_MASK) | (tag << TAG_BITS));
             granule++;
         }
@@ -87,7 +80,6 @@ final class PackedRuns {
             packed[at] = (byte) tagInBothHalves;
         }
         if (to % 2 != 0 && granule < to) {
-            // The run ends in the low half of a byte.
             packed[end] = (byte) tag;
         }
     }

@@ -17,7 +17,6 @@ final class ParameterChooser {
     private final long[] sizesForK0To3;
     private final long[] sizesForK4To7;
 
-    // The total sizes of the lengths that were added.
     private long totalsForK0To3;
     private long totalsForK4To7;
 
@@ -38,7 +37,6 @@ final class ParameterChooser {
         sizesForK4To7 = first.sizesForK4To7;
     }
 
-    /** Forgets the lengths that were added. */
     void clear() {
         totalsForK0To3 = 0;
         totalsForK4To7 = 0;
@@ -49,7 +47,6 @@ final class ParameterChooser {
         totalsForK4To7 += sizesForK4To7[length];
     }
 
-    /** The parameter with the smallest total. */
     int cheapest() {
         int best = 0;
         for (int k = 1; k < PARAMETER_VALUES; k++) {
@@ -60,13 +57,11 @@ final class ParameterChooser {
         return best;
     }
 
-    /** The number of bits that the added lengths take with this parameter. */
     int totalBits(int k) {
         long totals = k < SIZES_PER_LONG ? totalsForK0To3 : totalsForK4To7;
         return (int) (totals >>> shiftOf(k)) & SIZE_MASK;
     }
 
-    /** The bit position, within its long, of the size for parameter {@code k}. */
     private static int shiftOf(int k) {
         return (k % SIZES_PER_LONG) * BITS_PER_SIZE;
     }

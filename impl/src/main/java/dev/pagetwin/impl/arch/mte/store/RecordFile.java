@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The temporary file to which {@link SpillingTagStore} spills the tags of swapped-out pages. The file is an array of
- * <em>records</em>, each with the tags of one page. It is created on the first write, and deleted when closed.
+ * The temporary file of a {@link SpillingTagStore}: an array of records, each with the tags of one page. It is created
+ * on the first write, and deleted when closed.
  */
 public class RecordFile implements Closeable {
     private final int tagBytes;
@@ -22,7 +22,6 @@ public class RecordFile implements Closeable {
     /** Null until the file is first used, and after {@link #close}. */
     private @Nullable FileChannel channel;
 
-    /** @param tagBytes the size of a record: a page's tags, at two to a byte */
     public RecordFile(int tagBytes) {
         this.tagBytes = tagBytes;
         this.buffer = ByteBuffer.allocateDirect(tagBytes);
@@ -39,11 +38,7 @@ public class RecordFile implements Closeable {
         return open;
     }
 
-    /**
-     * Writes the record at index {@code place}.
-     *
-     * @throws IOException if the file cannot be created or written
-     */
+    /** @throws IOException if the file cannot be created or written */
     public void write(long place, byte[] tags) throws IOException {
         buffer.clear().put(tags, 0, tagBytes).flip();
         long at = place * tagBytes;
@@ -70,11 +65,7 @@ public class RecordFile implements Closeable {
         buffer.flip().get(recordOut, 0, tagBytes);
     }
 
-    /**
-     * Truncates the file.
-     *
-     * @throws IOException if the file cannot be truncated
-     */
+    /** @throws IOException if the file cannot be truncated */
     public void clear() throws IOException {
         if (channel != null) {
             channel.truncate(0);

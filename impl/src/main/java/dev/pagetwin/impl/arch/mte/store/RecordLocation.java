@@ -1,12 +1,11 @@
 package dev.pagetwin.impl.arch.mte.store;
 
 /**
- * Says where {@link SpillingTagStore} keeps a <em>record</em>, the tags of one page. A location is a long, so that a
- * {@link SlotIndex} can hold it. Its low two bits say whether the record is in memory, in the file or in both. The
- * other bits give the record's position: in the file if it is there, and otherwise in the {@link SpillQueue}.
+ * Where {@link SpillingTagStore} keeps a record. A location is a long, so that a {@link SlotIndex} can hold it. Its low
+ * two bits say whether the record is in memory, in the file or in both. The other bits give the record's position: in
+ * the file if it is there, and otherwise in the {@link SpillQueue}.
  */
 final class RecordLocation {
-    /** What the index returns for a key that has no record. */
     static final long ABSENT = 0;
 
     private static final int KIND_BITS = 2;

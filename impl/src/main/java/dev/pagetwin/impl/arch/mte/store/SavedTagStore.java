@@ -41,10 +41,8 @@ public interface SavedTagStore {
     /** Frees the key's saved tags, if any. Never sleeps. */
     void remove(long key);
 
-    /** Frees all saved tags. */
     void clear();
 
-    /** The number of keys with saved tags. */
     int size();
 
     /** The number of nodes in the store's index. An empty store must have freed them all. */

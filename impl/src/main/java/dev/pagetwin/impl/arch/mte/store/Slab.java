@@ -7,18 +7,16 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slab allocator for objects of one size. The objects lie in byte arrays called <em>chunks</em>. A chunk has at most
- * 8 KiB, unless a single object is larger. Only {@link #clear} releases chunks.
+ * A slab allocator for objects of one size. The objects lie in byte arrays called chunks. A chunk has at most 8 KiB,
+ * unless a single object is larger. Only {@link #clear} releases chunks.
  *
- * <p>An object is identified by a number. Its bytes are in the array {@code chunk(object)}, from the offset
- * {@code at(object)}. For example, a chunk holds 64 objects of 128 bytes, so object 65 is in chunk 1 at offset 128.
+ * <p>An object is a number. Its bytes are in {@code chunk(object)}, from the offset {@code at(object)}.
  *
  * <p>Freed objects form a LIFO list. The first four bytes of a free object hold the number of the next free object.
  */
 final class Slab {
     private static final int CHUNK_BYTES = 8192;
     private static final int NONE = -1;
-    /** Reads and writes a link of the free list, an int, at any offset of a chunk. */
     private static final VarHandle LINK = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int objectBytes;
@@ -26,15 +24,12 @@ final class Slab {
     /** The distance between two objects in a chunk: at least the size of a link of the free list. */
     private final int stride;
 
-    /** log2 of the number of objects per chunk. */
     private final int objectsPerChunkLog2;
 
     private byte[] @Nullable [] chunks = new byte[0][];
 
-    /** The number of chunks that are allocated. */
     private int chunkCount;
 
-    /** The first object of the free list, or {@link #NONE}. */
     private int firstFree = NONE;
 
     /** The lowest object that was never handed out. */
@@ -48,7 +43,6 @@ final class Slab {
         this.objectsPerChunkLog2 = 31 - Integer.numberOfLeadingZeros(objectsThatFit);
     }
 
-    /** Allocates an object and returns its number. */
     int allocate() {
         if (firstFree != NONE) {
             int object = firstFree;
@@ -68,19 +62,16 @@ final class Slab {
 
     private void grow() {
         if (chunkCount == chunks.length) {
-            // Grow the table of chunks by half.
             chunks = Arrays.copyOf(chunks, Math.max(4, chunkCount + (chunkCount >> 1)));
         }
         chunks[chunkCount++] = new byte[stride << objectsPerChunkLog2];
     }
 
-    /** Frees an object. */
     void free(int object) {
         LINK.set(chunk(object), at(object), firstFree);
         firstFree = object;
     }
 
-    /** The chunk that contains the object. */
     byte[] chunk(int object) {
         byte[] chunk = chunks[object >>> objectsPerChunkLog2];
         if (chunk == null) {
@@ -107,8 +98,8 @@ final class Slab {
     }
 
     /**
-     * The number of objects that were handed out and are not on the free list. The walk along the list stops at an
-     * invalid link or after too many links, so that a corrupt list cannot hang it.
+     * The walk along the free list stops at an invalid link or after too many links, so that a corrupt list cannot hang
+     * it.
      */
     int allocated() {
         int count = firstUnused;

@@ -1,9 +1,6 @@
 package dev.pagetwin.impl.arch.mte.store;
 
-/**
- * Stores the memory tags of swapped-out pages, uncompressed, in a {@link Slab}. This avoids a Java object for each
- * page. The tags of a page fill one slab object, and are looked up by a <em>key</em>, the page's swap entry.
- */
+/** Stores saved tags uncompressed in a {@link Slab}, which avoids a Java object for each page. */
 public class SlabTagStore implements SavedTagStore {
     private final int tagBytes;
     private final Slab slab;
@@ -11,7 +8,6 @@ public class SlabTagStore implements SavedTagStore {
     /** Maps each key to the number of its slab object plus 1, because the index returns 0 for an absent key. */
     private final SlotIndex index = new SlotIndex();
 
-    /** @param tagBytes the size of a page's tags, which are packed two to a byte */
     public SlabTagStore(int tagBytes) {
         this.tagBytes = tagBytes;
         this.slab = new Slab(tagBytes);
@@ -28,12 +24,11 @@ public class SlabTagStore implements SavedTagStore {
         return true;
     }
 
-    /** The number of the slab object that has the key's tags, or -1 if there is none. */
+    /** Returns -1 if no slab object has the key's tags. */
     private int object(long key) {
         return (int) index.get(key) - 1;
     }
 
-    /** The number of consecutive keys, from {@code key} on, that are known to have no tags. */
     @Override
     public int countAbsentFrom(long key) {
         return index.countAbsentFrom(key);
@@ -58,7 +53,6 @@ public class SlabTagStore implements SavedTagStore {
         }
     }
 
-    /** Removes the key from the index. */
     protected void forget(long key) {
         index.remove(key);
     }

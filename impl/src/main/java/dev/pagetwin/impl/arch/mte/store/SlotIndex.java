@@ -4,23 +4,21 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sparse map from a swap entry (the <em>key</em>) to a long. An absent key has the value 0. As in an XArray, 64
- * adjacent keys share a <em>node</em>, an array of their values. So a value costs about 8 bytes if its node is full,
- * and 540 bytes if it is alone in its node.
+ * A sparse map from a swap entry to a long. An absent key has the value 0. As in an XArray, 64 adjacent keys share a
+ * node, an array of their values. So a value costs about 8 bytes if its node is full, and 540 bytes if it is alone in
+ * its node.
  *
  * <p>Bits 58 to 63 of a key give the swap device, bits 6 to 57 the node's number on that device, and bits 0 to 5 the
- * position in the node. For example, swap offset 130 is at position 2 of node 2.
+ * position in the node.
  *
  * <p>Each device has a table with a reference and a bitmap for each node, together 12 bytes. The bitmap says which of
- * the node's keys are present, so most lookups of an absent key need not read the node. {@code SlotIndexTest} compares
- * this class with a plain map.
+ * the node's keys are present, so most lookups of an absent key need not read the node.
  */
 final class SlotIndex {
     private static final int NODE_SHIFT = 6;
     private static final int NODE_SIZE = 1 << NODE_SHIFT;
     private static final int NODE_MASK = NODE_SIZE - 1;
 
-    /** A key has the swap device (Linux's swap type) above this many bits of swap offset. */
     private static final int DEVICE_SHIFT = 58;
 
     private static final int DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
@@ -28,7 +26,6 @@ final class SlotIndex {
 
     private static final int INITIAL_NODES = 16;
 
-    /** The table of each swap device, or null if nothing was stored for it yet. */
     private @Nullable Table[] tables = new Table[DEVICES];
 
     private int size;
@@ -39,16 +36,13 @@ final class SlotIndex {
         private long[] present = new long[INITIAL_NODES];
         private long[] @Nullable [] nodes = new long[INITIAL_NODES][];
 
-        /** Makes room for the node with this number. */
         void grow(int number) {
-            // The smallest power of two above this node number.
             int length = Integer.highestOneBit(number) << 1;
             present = Arrays.copyOf(present, length);
             nodes = Arrays.copyOf(nodes, length);
         }
     }
 
-    /** The number of a key's node within its swap device. */
     private static int nodeNumber(long key) {
         return Math.toIntExact((key & OFFSET_MASK) >>> NODE_SHIFT);
     }
@@ -57,12 +51,10 @@ final class SlotIndex {
         return (int) (key >>> DEVICE_SHIFT);
     }
 
-    /** The position of a key within its node. */
     private static int position(long key) {
         return (int) key & NODE_MASK;
     }
 
-    /** The bit of a key in the bitmap of its node. */
     private static long bit(long key) {
         return 1L << position(key);
     }
@@ -77,14 +69,12 @@ final class SlotIndex {
         return node == null ? 0 : node[position(key)];
     }
 
-    /** Counts the consecutive absent keys, starting at {@code key} and stopping at the end of its node. */
     int countAbsentFrom(long key) {
         int number = nodeNumber(key);
         Table table = tables[device(key)];
         if (table == null || number >= table.present.length) {
             return NODE_SIZE - position(key);
         }
-        // Shift the bit of this key to position 0. Each trailing zero is then an absent key.
         long present = table.present[number] >>> position(key);
         return Math.min(NODE_SIZE - position(key), Long.numberOfTrailingZeros(present));
     }
@@ -118,7 +108,6 @@ final class SlotIndex {
         return table;
     }
 
-    /** Removes a key and returns its previous value. */
     long remove(long key) {
         long old = get(key);
         if (old == 0) {
@@ -144,12 +133,10 @@ final class SlotIndex {
         nodeCount = 0;
     }
 
-    /** The number of nodes that take up memory. */
     int nodes() {
         return nodeCount;
     }
 
-    /** The number of keys present. */
     int size() {
         return size;
     }

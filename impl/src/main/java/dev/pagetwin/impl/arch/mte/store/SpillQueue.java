@@ -4,10 +4,9 @@ package dev.pagetwin.impl.arch.mte.store;
  * The keys whose tags {@link SpillingTagStore} has only in memory, oldest first. That is the order in which their tags
  * will spill to the file.
  *
- * <p>Each added key gets the next <em>position</em>, by which it can be removed again. A key that is removed from the
- * middle leaves a gap, so that the other keys keep their positions. The keys lie in a ring buffer whose size is a
- * power of two. For example, with 16 elements, position 18 is in element 2. When the buffer is full, {@link #add}
- * closes the gaps and renumbers the keys from 0.
+ * <p>Each added key gets the next position, by which it can be removed again. A key that is removed from the middle
+ * leaves a gap, so that the other keys keep their positions. The keys lie in a ring buffer whose size is a power of
+ * two. When the buffer is full, {@link #add} closes the gaps and renumbers the keys from 0.
  */
 final class SpillQueue {
     private static final long GAP = -1;
@@ -15,10 +14,8 @@ final class SpillQueue {
 
     private long[] keys = new long[INITIAL_CAPACITY];
 
-    /** The position of the oldest key. */
     private long first;
 
-    /** The position that the next key will get. */
     private long next;
 
     /** The number of keys, without the gaps. */
@@ -34,9 +31,7 @@ final class SpillQueue {
         return next++;
     }
 
-    /** The index in the ring buffer of a position. */
     private int ringIndex(long position) {
-        // The position modulo the buffer's size.
         return (int) position & (keys.length - 1);
     }
 

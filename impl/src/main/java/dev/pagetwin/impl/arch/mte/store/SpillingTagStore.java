@@ -7,13 +7,12 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
 
 /**
- * Keeps the memory tags of swapped-out pages, with a limit on the memory that they use. A <em>record</em> is the tags
- * of one page, and its <em>key</em> is the page's swap entry. New records go to another store, in memory. When the
- * limit is reached, the oldest records <em>spill</em> to a file.
+ * Keeps saved tags, one record for each page, with a limit on the memory that they use. New records go to another
+ * store, in memory. When the limit is reached, the oldest records spill to a file.
  *
- * <p>The kernel restores tags with {@link #get} at a point where it cannot do I/O. So it must first <em>prefetch</em>
- * the record with {@link #prefetch}. The record then stays in memory until {@link #endPrefetches}. If it is also in the
- * file, it does not count towards the limit.
+ * <p>The kernel restores tags with {@link #get} at a point where it cannot do I/O. So it must first call
+ * {@link #prefetch}. The record then stays in memory until {@link #endPrefetches}. If it is also in the file, it does
+ * not count towards the limit.
  *
  * <p>For example, with a limit of 2 records:
  *
@@ -33,18 +32,14 @@ public final class SpillingTagStore implements SavedTagStore {
 
     private final SavedTagStore memory;
 
-    /** The most records that may be in memory only. */
     private final int limit;
 
     private final RecordFile file;
 
-    /** Scratch buffer for a record on its way between memory and the file. */
     private final byte[] transferBuffer;
 
-    /** The {@link RecordLocation} of each key's record. */
     private final SlotIndex locations = new SlotIndex();
 
-    /** The keys whose records are in memory only, oldest first. */
     private final SpillQueue spillQueue = new SpillQueue();
 
     /** The positions in the file that were freed and can be reused. */
@@ -57,7 +52,6 @@ public final class SpillingTagStore implements SavedTagStore {
     private long fileSize;
 
     /**
-     * @param memory the in-memory store
      * @param tagBytes the size of a page's tags, at two tags to a byte
      * @param limit the most records that may be in memory only
      */
@@ -75,7 +69,6 @@ public final class SpillingTagStore implements SavedTagStore {
 
     // ---- save
 
-    /** Saves a record, and spills older records to make room. Returns false if the record could not be saved. */
     @Override
     public boolean put(long key, byte[] packed) {
         while (!hasRoom() && spillQueue.size() > 0) {
@@ -92,7 +85,6 @@ public final class SpillingTagStore implements SavedTagStore {
     }
 
     private boolean putInMemory(long key, byte[] packed) {
-        // The key may have an older record, which this one replaces.
         endPrefetch(key);
         if (!memory.put(key, packed)) {
             return false;
@@ -107,7 +99,6 @@ public final class SpillingTagStore implements SavedTagStore {
         if (position == WRITE_FAILED) {
             return false;
         }
-        // Remove any older record of the key from memory.
         endPrefetch(key);
         memory.remove(key);
         relocate(key, RecordLocation.fileOnly(position));
@@ -130,7 +121,7 @@ public final class SpillingTagStore implements SavedTagStore {
         return true;
     }
 
-    /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or {@link #WRITE_FAILED}. */
+    /** Returns the position, or {@link #WRITE_FAILED}. */
     private long writeToFile(byte[] tags) {
         boolean reusesHole = holes.notEmpty();
         long position = reusesHole ? holes.getLast() : fileSize;
@@ -147,13 +138,11 @@ public final class SpillingTagStore implements SavedTagStore {
         return position;
     }
 
-    /** Notes a record's new location, and frees its old position, if it had one. */
     private void relocate(long key, long location) {
         long oldLocation = locations.put(key, location);
         freePosition(oldLocation);
     }
 
-    /** Frees the position in the queue or in the file to which a location points. */
     private void freePosition(long location) {
         if (RecordLocation.isMemoryOnly(location)) {
             spillQueue.remove(RecordLocation.position(location));
@@ -211,7 +200,6 @@ public final class SpillingTagStore implements SavedTagStore {
         }
     }
 
-    /** Ends the prefetch of each key that is no longer {@code needed}. Returns how many keys remain prefetched. */
     @Override
     public int endPrefetches(LongPredicate needed) {
         for (long key : prefetched.toArray()) {
@@ -222,7 +210,6 @@ public final class SpillingTagStore implements SavedTagStore {
         return prefetched.size();
     }
 
-    /** Ends a prefetch, freeing the in-memory copy if the tags are also in the file. */
     private void endPrefetch(long key) {
         prefetched.remove(key);
         long location = locations.get(key);
@@ -264,7 +251,6 @@ public final class SpillingTagStore implements SavedTagStore {
         return locations.size();
     }
 
-    /** The number of nodes of {@link #locations}, plus those of the in-memory store's own index. */
     @Override
     public int indexNodes() {
         return locations.nodes() + memory.indexNodes();

@@ -6,9 +6,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Compresses a page's memory tags with a run-length code. A page has a 4-bit tag for each <em>granule</em> of 16 bytes,
- * <em>packed</em> two to a byte. A <em>run</em> is a sequence of granules with the same tag. Heap allocators put tag 0
- * between their blocks, so the code makes runs of tag 0 cheap.
+ * Compresses a page's memory tags with a run-length code. A page has a 4-bit tag for each granule, packed two to a
+ * byte. A run is a sequence of granules with the same tag. Heap allocators put tag 0 between their blocks, so the code
+ * makes runs of tag 0 cheap.
  *
  * <p>For example, the tags 0 0 0 5 5 0 0 0 form three runs, and take 21 bits:
  *
@@ -43,7 +43,6 @@ public class TagRuns {
     private static final int HEADER_BITS = 2 * PARAMETER_BITS;
     private static final int END_MARK_BITS = 1;
 
-    /** Reads and writes eight bytes of an array as one little-endian long. */
     private static final VarHandle LITTLE_ENDIAN_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -52,7 +51,6 @@ public class TagRuns {
     private final ParameterChooser otherRunChooser;
     private final BitWriter writer = new BitWriter();
 
-    /** Scratch space for an encoding that fits in a long. */
     private final byte[] inlineBytes = new byte[Long.BYTES];
 
     // The runs of the page that was last measured: their number, their tags, and their lengths in granules.
@@ -64,7 +62,6 @@ public class TagRuns {
     private int zeroRunK;
     private int otherRunK;
 
-    /** A codec for pages with this number of granules. */
     public TagRuns(int granules) {
         this.granules = granules;
         this.tags = new byte[granules];
@@ -99,10 +96,7 @@ public class TagRuns {
         return HEADER_BITS + tagBits + lengthBits + END_MARK_BITS;
     }
 
-    /**
-     * How many of the runs that were found are encoded: all of them. A deliberate bug, which the checker must find,
-     * overrides this method to lose runs.
-     */
+    /** A seeded bug overrides this method to lose runs. */
     protected int runsToEncode(int found) {
         return found;
     }
@@ -121,7 +115,6 @@ public class TagRuns {
             } else if (tags[i] == 0) {
                 writer.append(out, /* value= */ 0, /* width= */ 1);
             } else {
-                // A 1 bit, and then the tag.
                 writer.append(out, 1 | (tags[i] << 1), 1 + TAG_BITS);
             }
         }
@@ -138,7 +131,6 @@ public class TagRuns {
 
     // ---- decode
 
-    /** Decodes the result of {@link #encodeAsLong}. */
     public void decode(long code, byte[] packedOut) {
         LITTLE_ENDIAN_LONG.set(inlineBytes, 0, code);
         decode(inlineBytes, 0, Long.BYTES, packedOut);
@@ -155,25 +147,20 @@ public class TagRuns {
         position += HEADER_BITS + TAG_BITS;
         int granule = 0;
         while (position != endMarkPosition) {
-            // Decode the current run's length, and give its granules the tag.
             long bits = readBits(code, position);
             int k = tag == 0 ? zeroK : otherK;
             int runEnd = granule + ExpGolomb.firstLength(bits, k);
             PackedRuns.fill(packedOut, granule, runEnd, tag);
             granule = runEnd;
-            // Decode the tag of the next run.
             int bitsUsed = ExpGolomb.sizeOfFirst(bits, k);
             int bitsAfterLength = (int) (bits >>> bitsUsed);
             if (tag == 0) {
-                // After a run of tag 0, the tag is stored in full.
                 tag = bitsAfterLength & TAG_MASK;
                 bitsUsed += TAG_BITS;
             } else if ((bitsAfterLength & 1) == 0) {
-                // A single 0 bit stands for tag 0.
                 tag = 0;
                 bitsUsed += 1;
             } else {
-                // A 1 bit, and then the tag.
                 tag = (bitsAfterLength >>> 1) & TAG_MASK;
                 bitsUsed += 1 + TAG_BITS;
             }
@@ -199,7 +186,6 @@ public class TagRuns {
         if (at + Long.BYTES <= code.length) {
             return (long) LITTLE_ENDIAN_LONG.get(code, at) >>> bitInByte;
         }
-        // Fewer than eight bytes remain, so read them one by one.
         long window = 0;
         for (int i = code.length - 1; i >= at; i--) {
             window = (window << Byte.SIZE) | Byte.toUnsignedInt(code[i]);
