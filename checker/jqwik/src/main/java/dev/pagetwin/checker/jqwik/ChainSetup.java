@@ -7,12 +7,7 @@ import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
-/**
- * What a chain runs on, and how its failure is reported.
- *
- * @param allowed the user's restriction of the operations, which shrinking obeys too
- * @param reports the directory for the counterexample
- */
+/** @param allowed the user's restriction of the operations, which shrinking obeys too */
 record ChainSetup(Design design, Preset preset, Compare compare, Predicate<Op> allowed, Path reports) {
     ChainSetup withPreset(Preset other) {
         return new ChainSetup(design, other, compare, allowed, reports);

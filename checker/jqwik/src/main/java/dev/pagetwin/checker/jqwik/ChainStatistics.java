@@ -22,45 +22,25 @@ import net.jqwik.api.lifecycle.Store;
 import net.jqwik.api.statistics.Statistics;
 
 /**
- * Counts what one jqwik property has tested, and compares that with what it should have tested.
- *
- * <p>A property tests a <em>design</em> (the implementation under test) in many <em>runs</em>. A run is one sequence of
- * kernel steps. It is either a chain of actions that jqwik has drawn, or a sequence that pagetwin's own random search
- * has generated ({@link SearchRunExecutor}). Each run takes place in a <em>preset</em>, which is a named size of the
- * modelled machine.
- *
- * <p>The class is used in three phases:
- *
- * <ol>
- *   <li>Before the runs, {@link TestSetup} states the {@link #requirements}: presets, operations and designs to cover.
- *   <li>The runs report their starts, steps and ends. Only the first run of each chain is counted.
- *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} lists any.
- *       Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
- * </ol>
+ * Counts what one jqwik property has tested, and compares that with what it should have tested. Only the first run of
+ * each chain is counted.
  */
 final class ChainStatistics {
-    /**
-     * The statistics of the property that this thread runs, for {@link #current}. {@link CounterexampleHook} binds it.
-     */
+    /** Bound by {@link CounterexampleHook} for the property that this thread runs. */
     static final ScopedValue<ChainStatistics> CURRENT = ScopedValue.newInstance();
 
-    /** The name under which jqwik's statistics count all rejected steps. A step is rejected if it is not possible. */
     private static final String REJECTED = "(rejected)";
 
     private final CoverageRequirements requirements = new CoverageRequirements();
 
     private final List<String> presetOfEachRun = new ArrayList<>();
 
-    /** The warnings that a PASS prints if a run has found a bug, but the test has caught the error. */
     private final Set<String> caughtBugWarnings = new LinkedHashSet<>();
 
-    /** What a PASS lists after "not tested:". */
     private final Set<String> notTestedItems = new LinkedHashSet<>();
 
-    /** Details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     private final Set<String> detailLines = new LinkedHashSet<>();
 
-    /** The counts of the steps that ran on each design, by the design's name. */
     private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
 
     private boolean hasFailed;
@@ -68,27 +48,22 @@ final class ChainStatistics {
     /** The word for a run in messages: "chain" or "run". */
     private String wordForRun = "chain";
 
-    /** Whether the property has asked for chains or runs. If so, it must not pass unless at least one has run. */
+    /** A property that has asked for chains or runs must not pass unless at least one has run. */
     private boolean expectsRuns;
 
-    /** The directory for the report of a failure. */
     private Path reportDirectory = FailureReport.DEFAULT_DIRECTORY;
 
-    /** Returns the statistics of the running property to one of jqwik's lifecycle hooks, which share a store. */
+    /** For jqwik's lifecycle hooks, which share a store. */
     static ChainStatistics ofProperty() {
         return Store.getOrCreate(ChainStatistics.class, Lifespan.PROPERTY, ChainStatistics::new)
                 .get();
     }
 
-    /**
-     * Returns the statistics of the running property to a run. A user may also draw a chain with jqwik's
-     * {@code Arbitrary.sample()}, outside any property. Such a chain gets a new object that nobody reads.
-     */
+    /** A chain drawn with {@code Arbitrary.sample()}, outside any property, gets a new object that nobody reads. */
     static ChainStatistics current() {
         return CURRENT.isBound() ? CURRENT.get() : new ChainStatistics();
     }
 
-    /** Notes that the property has asked for chains or runs, and the directory for the report of a failure. */
     void expectRuns(Path directory) {
         expectsRuns = true;
         reportDirectory = directory;
@@ -103,50 +78,35 @@ final class ChainStatistics {
     }
 
     /**
-     * Notes that the property has failed. A test may expect that failure, and turn it into a PASS with a jqwik
-     * lifecycle hook. {@link #textOfPass} then reports the expected failure.
+     * A test may expect the failure, and turn it into a PASS with a lifecycle hook. {@link #textOfPass} then says so.
      */
     void recordPropertyFailure() {
         hasFailed = true;
     }
 
-    /**
-     * Adds an item to the "not tested" list of a PASS. Unlike the {@link #unmetRequirements}, it does not fail the
-     * property.
-     */
+    /** Unlike the {@link #unmetRequirements}, an untested item does not fail the property. */
     void addUntested(String item) {
         notTestedItems.add(item);
     }
 
-    /** Adds a line that only a property with {@code @StatisticsReport} prints. */
     void addDetailLine(String line) {
         detailLines.add(line);
     }
 
-    /**
-     * Records the start of a run, and returns the observer that counts its steps.
-     *
-     * @param word what messages call the run: "chain" or "run"
-     */
+    /** @param word what messages call the run: "chain" or "run" */
     RunObserver recordRunStart(String word, Design design, Preset preset) {
         wordForRun = word;
         presetOfEachRun.add(preset.name());
         return stepsByDesign.computeIfAbsent(CoverageRequirements.nameOf(design), _ -> new Coverage());
     }
 
-    /** The step counts of all designs, added up. */
     private Coverage stepsOfAllDesigns() {
         Coverage total = new Coverage();
         stepsByDesign.values().forEach(total::add);
         return total;
     }
 
-    /**
-     * Records how a run has ended. A run that has found a bug gets a note, since the property may catch the error and
-     * pass nevertheless.
-     *
-     * @param twin the specification and the design, in their states at the end of the run
-     */
+    /** A run that has found a bug gets a note, since the property may catch the error and pass nevertheless. */
     void recordRunEnd(Twin twin) {
         boolean hasFoundBug = twin.divergence() != null;
         if (hasFoundBug) {
@@ -163,11 +123,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Gives the counts to jqwik's statistics.
-     *
-     * <p>{@code Statistics.label} creates a table of counts. If a table stays empty, jqwik throws an error, which would
-     * hide the property's own failure. So {@code label} is called inside the loops, only when there is a value to
-     * count.
+     * An empty table makes jqwik throw, which would hide the property's own failure. So {@code Statistics.label} is
+     * called inside the loops, only when there is a value to count.
      */
     void publishToJqwik() {
         presetOfEachRun.forEach(
@@ -178,7 +135,7 @@ final class ChainStatistics {
         });
     }
 
-    /** The number of steps that have taken effect: they succeeded, or returned an error such as ENOMEM. */
+    /** A step that returned an error, such as ENOMEM, has taken effect too. */
     private static long effectiveSteps(Coverage.Counts counts) {
         return counts.completed() + counts.failed();
     }
@@ -189,7 +146,7 @@ final class ChainStatistics {
         }
     }
 
-    /** Returns a message for each unmet requirement. Any such message fails a property that has found no bug. */
+    /** Any of these messages fails a property that has found no bug. */
     List<String> unmetRequirements() {
         if (!hasStartedARun()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
@@ -201,7 +158,6 @@ final class ChainStatistics {
         return requirements.describeUnmet(wordForRun, presetOfEachRun, effective, stepsByDesign);
     }
 
-    /** The operations that have taken effect at least once. */
     private Set<String> effectiveOperations() {
         Set<String> effective = new HashSet<>();
         stepsOfAllDesigns().operations().forEach((name, counts) -> {
@@ -212,7 +168,6 @@ final class ChainStatistics {
         return effective;
     }
 
-    /** The text of a PASS: how much has run, some remarks, and what was not tested. */
     String textOfPass() {
         if (hasFailed) {
             return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), wordForRun);
@@ -237,7 +192,7 @@ final class ChainStatistics {
         return runs + " with " + steps + " in " + presets;
     }
 
-    /** Says which lines of the user's designs have run. A design that was loaded several times is reported once. */
+    /** A design that was loaded several times is reported once. */
     private List<String> lineCoverageRemarks() {
         List<String> remarks = new ArrayList<>();
         for (CoverageRequirements.LoadedCopies copies : requirements.designs()) {
@@ -250,8 +205,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Says what a design has done that does not fail a run, but that its author should look at: it has broken a rule
-     * that only warns, or has made another legal choice than pagetwin's reference implementation.
+     * What fails no run, but deserves the author's look: a broken rule that only warns, or another legal choice than
+     * the reference's.
      */
     private List<String> remarksForReview() {
         Coverage steps = stepsOfAllDesigns();
@@ -264,7 +219,6 @@ final class ChainStatistics {
         return remarks;
     }
 
-    /** What the property has left out, followed by the parts of its designs that could not be checked. */
     private List<String> notTested() {
         List<String> items = new ArrayList<>(notTestedItems);
         items.addAll(requirements.describeWaivedConditions(stepsByDesign));
@@ -274,7 +228,6 @@ final class ChainStatistics {
         return items;
     }
 
-    /** The details of what was tested, which only a property with {@code @StatisticsReport} prints. */
     List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
         requirements

@@ -9,7 +9,6 @@ public final class ConsoleStatusLine {
 
     private ConsoleStatusLine() {}
 
-    /** Begins the line, unless the running test has done so. */
     static synchronized void begin(String test) {
         if (!isOpen) {
             isOpen = true;
@@ -17,7 +16,6 @@ public final class ConsoleStatusLine {
         }
     }
 
-    /** Adds to the line of the running test, if it has begun one. */
     static synchronized void progress(String status) {
         if (isOpen) {
             add(" [" + status + "]");
@@ -29,13 +27,11 @@ public final class ConsoleStatusLine {
         System.out.flush();
     }
 
-    /** Ends the line with a verdict, and begins it first if need be. */
     public static synchronized void finish(String test, String verdict) {
         begin(test);
         end(verdict);
     }
 
-    /** Ends the line of the running test, if it has begun one. */
     static synchronized void end(String verdict) {
         if (isOpen) {
             System.out.println(" " + verdict);
@@ -43,7 +39,7 @@ public final class ConsoleStatusLine {
         }
     }
 
-    /** Ends the line if no verdict has ended it. The build tool prints the failure itself. */
+    /** The build tool prints the failure itself. */
     static void endWithoutPass() {
         end("did not pass");
     }

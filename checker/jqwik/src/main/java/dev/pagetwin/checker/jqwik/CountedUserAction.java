@@ -8,8 +8,8 @@ import net.jqwik.api.state.Action;
 import net.jqwik.api.state.Transformer;
 
 /**
- * Wraps a jqwik action that a user has added to pagetwin's random chains, and counts how often the action runs. jqwik
- * does not warn if it never picks an action. With the count, pagetwin can fail the test in that case.
+ * Counts the runs of a user's action. jqwik does not warn if it never picks an action, so pagetwin fails the test in
+ * that case.
  */
 abstract class CountedUserAction implements Action<Twin> {
     private final String name;
@@ -22,9 +22,8 @@ abstract class CountedUserAction implements Action<Twin> {
     }
 
     /**
-     * Wraps an action. jqwik has two kinds of action: a {@code Dependent} action looks at the current state to decide
-     * what to do, and an {@code Independent} action does not. jqwik shrinks the two kinds differently, so the wrapper
-     * is of the same kind as the action.
+     * jqwik shrinks {@code Dependent} and {@code Independent} actions differently, so the wrapper is of the same kind
+     * as the action.
      *
      * @throws BadInput if the action is of neither kind
      */
@@ -51,10 +50,7 @@ abstract class CountedUserAction implements Action<Twin> {
         return action.precondition(twin);
     }
 
-    /**
-     * Counts one run, and returns its argument unchanged. A transformer is the code that jqwik draws from an action and
-     * then applies to the state. jqwik skips a {@link Transformer#noop}, so a no-op is not counted.
-     */
+    /** jqwik skips a {@link Transformer#noop}, so a no-op is not counted. */
     Transformer<Twin> count(Transformer<Twin> drawn) {
         if (!drawn.equals(Transformer.noop())) {
             runs.incrementAndGet();

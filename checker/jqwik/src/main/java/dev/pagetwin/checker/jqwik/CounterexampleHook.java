@@ -37,27 +37,14 @@ import net.jqwik.api.lifecycle.TryLifecycleContext;
 import org.apiguardian.api.API;
 
 /**
- * A jqwik hook that post-processes the result of each property. jqwik finds the hook with {@code ServiceLoader}, so a
- * test need not name it.
- *
- * <p>A property tests a <em>design</em> (the implementation under test) against the specification. It does so with
- * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>, which
- * the code calls {@link Op}s. A disagreement between design and specification is a <em>divergence</em>.
- *
- * <ul>
- *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook
- *       fails it.
- *   <li>If the property has failed with a divergence, the hook minimises the steps and the machine. (If the steps came
- *       from a chain, jqwik has already shrunk it.) Then the hook writes the remaining steps to a counterexample
- *       file, and replaces the property's error by an error that names the file.
- * </ul>
+ * Fails a property that has tested too little, and turns a divergence into a minimised counterexample file. jqwik finds
+ * the hook with {@code ServiceLoader}, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
 public final class CounterexampleHook implements AroundPropertyHook, AroundTryHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
-        // While the property runs, its chains record what they test in these statistics.
         PropertyExecutionResult result =
                 ScopedValue.where(ChainStatistics.CURRENT, statistics).call(property::execute);
         statistics.publishToJqwik();
@@ -66,10 +53,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 : improveFailure(result, context, statistics);
     }
 
-    /**
-     * Runs one try, which is one call of the property's method. Then records which of the chains among the parameters
-     * the method has run. A chain parameter on which no try calls {@code run()} will fail the property.
-     */
+    /** A chain parameter on which no try calls {@code run()} will fail the property. */
     @Override
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
         TryExecutionResult result = aTry.execute(parameters);
@@ -85,15 +69,14 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     }
 
     /**
-     * Makes this hook run inside the user's own jqwik hooks, so that those hooks see the minimised failure. jqwik nests
-     * hooks by this number: the higher the number, the closer a hook is to the property.
+     * Runs inside the user's own hooks, so that they see the minimised failure. A higher number is closer to the
+     * property.
      */
     @Override
     public int aroundPropertyProximity() {
         return 100;
     }
 
-    /** Returns the result of a passed property, or a failure if the property has left a requirement unmet. */
     private static PropertyExecutionResult failIfTooLittleWasTested(
             PropertyExecutionResult result, ChainStatistics statistics) {
         Gaps untested = new Gaps("coverage", statistics.unmetRequirements());
@@ -106,14 +89,13 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result.mapToFailed(String.join(System.lineSeparator(), message));
     }
 
-    /** Replaces a divergence or an {@link UnshrunkFailure} by a report with a counterexample. Keeps other errors. */
     private static PropertyExecutionResult improveFailure(
             PropertyExecutionResult result, PropertyLifecycleContext context, ChainStatistics statistics) {
         Throwable thrown = result.throwable().orElse(null);
         if (thrown == null) {
             return result;
         }
-        // This failure, such as a hang or a crash at boot, cannot be shrunk. Report it with all its steps.
+        // A hang or a crash at boot, for example, cannot be shrunk.
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reportDirectory()).errorOf(failure));
         }
@@ -147,11 +129,11 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     }
 
     /**
-     * Asks the chain itself for its divergence. This is needed if an assertion library has thrown its own error, which
-     * keeps only the text of the {@link DivergenceError}.
+     * Needed if an assertion library has thrown its own error, which keeps only the text of the
+     * {@link DivergenceError}.
      */
     private static Optional<DivergenceError> divergenceOfFailedChain(PropertyExecutionResult result) {
-        // jqwik calls the parameters of a failed try a sample. There is no shrunk sample if jqwik has not shrunk them.
+        // There is no shrunk sample if jqwik has not shrunk the parameters.
         Optional<FalsifiedSample> sample =
                 result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
         for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
@@ -162,11 +144,9 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return Optional.empty();
     }
 
-    /** Turns one divergence into a counterexample file, and into the error that the user sees. */
     private static final class Reporter {
         private final DivergenceError error;
 
-        /** The design, the test's options, and the preset, which is the size of the modelled machine. */
         private final ChainSetup setup;
 
         private final String propertyName;
@@ -180,9 +160,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         }
 
         /**
-         * Minimises the failing steps, writes the counterexample, and returns the error to show. A counterexample is
-         * useful only if it fails when it is replayed. So no file is written unless the steps fail again, both before
-         * and after they are minimised.
+         * A counterexample is useful only if it fails when it is replayed. So no file is written unless the steps fail
+         * again, both before and after they are minimised.
          */
         AssertionError minimiseAndReport() {
             FailureIdentity failure = FailureIdentity.of(error.divergence);
@@ -206,8 +185,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         }
 
         /**
-         * Whether the steps fail in the same way again. The user's classes are loaded anew, as {@code pagetwin replay}
-         * will load them, so that no static state of earlier chains is left.
+         * The user's classes are loaded anew, as {@code pagetwin replay} will load them, so that no static state of
+         * earlier chains is left.
          */
         private static boolean failsAgain(ChainSetup setup, List<Op> ops, FailureIdentity failure)
                 throws DesignException {
@@ -229,7 +208,6 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                     .shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
         }
 
-        /** Writes the counterexample's files, and returns an error that describes the failure and names them. */
         private AssertionError writeAndReport(Counterexample cex) {
             List<String> message = new ArrayList<>(List.of(setup.design().name() + ": " + FailureSentence.of(cex)));
             message.addAll(FailureReport.write(cex, setup.design(), setup.reports()));
@@ -238,10 +216,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             return DetailedFailure.error(message, details);
         }
 
-        /**
-         * Lists the actions of jqwik's shrunk chain. The list is empty if the failing run was not a chain, but came
-         * from pagetwin's own random search.
-         */
+        /** Empty if the failing run came from pagetwin's own random search. */
         private List<String> describeChain() {
             if (error.actions.isEmpty()) {
                 return List.of();

@@ -17,17 +17,7 @@ import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
  * Lists what one jqwik property must have tested in order to pass. An unmet requirement fails the property, even if no
- * bug was found. A property can be required to cover:
- *
- * <ul>
- *   <li>presets, which are named sizes of the modelled machine;
- *   <li>kernel operations;
- *   <li>designs, which are implementations under test;
- *   <li>the actions that the user has added to jqwik's chains (random sequences of actions).
- * </ul>
- *
- * <p>{@link TestSetup} states the requirements before the runs. Afterwards, {@link ChainStatistics} passes its counts
- * to {@link #describeUnmet}.
+ * bug was found.
  */
 final class CoverageRequirements {
     private final Set<String> requiredPresets = new LinkedHashSet<>();
@@ -36,15 +26,11 @@ final class CoverageRequirements {
     /** The actions that the user has added to the chains, with how often each had run before this property began. */
     private final Map<CountedUserAction, Long> earlierRunsByAction = new LinkedHashMap<>();
 
-    /**
-     * For each parameter of the property's method that is a chain: whether the method has ever called {@code run()} on
-     * it. The key is the parameter's position, counted from 1.
-     */
+    /** Whether {@code run()} was ever called on a chain parameter, by its position, counted from 1. */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
     private boolean waivesConditions;
 
-    /** The designs that must run, by name. */
     private final Map<String, LoadedCopies> designs = new LinkedHashMap<>();
 
     /**
@@ -70,7 +56,6 @@ final class CoverageRequirements {
                     .orElse(first());
         }
 
-        /** Adds the executed lines of all later copies to the line coverage of the first copy. */
         void mergeLineCoverageInto(UserDesign firstCopy) {
             for (Design copy : copies.stream().skip(1).toList()) {
                 UserDesign laterCopy = (UserDesign) copy;
@@ -80,20 +65,18 @@ final class CoverageRequirements {
     }
 
     /**
-     * Requires that the design runs. The design may mark boolean methods with {@code @Sometimes}, and each of those
-     * must return true in at least one state. A PASS also reports the line coverage of each required design.
+     * Requires that the design runs, and that each of its {@code @Sometimes} methods returns true in at least one
+     * state.
      */
     void requireDesign(Design design) {
         designs.computeIfAbsent(nameOf(design), _ -> new LoadedCopies()).add(design);
     }
 
-    /** Requires a run in each preset, and that each kind of operation takes effect at least once. */
     void requirePresetsAndOperations(List<Preset> presets, List<OpKind> kinds) {
         presets.forEach(preset -> requiredPresets.add(preset.name()));
         kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
-    /** Requires that an action that the user has added runs at least once. */
     void requireAction(CountedUserAction action) {
         earlierRunsByAction.putIfAbsent(action, action.runs());
     }
@@ -113,7 +96,6 @@ final class CoverageRequirements {
                 .toList();
     }
 
-    /** Records which chains among the parameters have run. Called after each try (call) of the property's method. */
     void recordTry(List<Object> parameters) {
         for (int index = 0; index < parameters.size(); index++) {
             if (parameters.get(index) instanceof LockstepChain chain) {
@@ -123,16 +105,12 @@ final class CoverageRequirements {
         }
     }
 
-    /** The designs that must run, in the order in which they were first required. */
     List<LoadedCopies> designs() {
         return List.copyOf(designs.values());
     }
 
     /**
-     * Returns a message for each unmet requirement.
-     *
      * @param wordForRun "chain" for jqwik's chains, or "run" for pagetwin's own random search
-     * @param effectiveOperations the operations that have taken effect at least once
      * @param stepsByDesign what the steps on each design have covered, by the design's name
      */
     List<String> describeUnmet(
@@ -157,7 +135,6 @@ final class CoverageRequirements {
         return messages;
     }
 
-    /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
     List<String> adviceOnUntestedCode() {
         List<String> lines = new ArrayList<>();
         designs.values()
@@ -166,8 +143,8 @@ final class CoverageRequirements {
     }
 
     /**
-     * Returns a message for each of the user's actions that never ran. A {@code @Provide} method may create its actions
-     * anew each time that jqwik calls it, so actions with the same name count together.
+     * A {@code @Provide} method may create its actions anew each time that jqwik calls it, so actions with the same
+     * name count together.
      */
     private List<String> describeActionsThatNeverRan() {
         Map<String, Long> runsByName = new LinkedHashMap<>();
@@ -196,7 +173,6 @@ final class CoverageRequirements {
         return required.stream().filter(name -> !reached.contains(name)).toList();
     }
 
-    /** Adds a message that states the problem and lists the names, unless there are no names. */
     private static void addMessage(List<String> messages, String problem, List<String> names) {
         String joinedNames = String.join(", ", names);
         if (!joinedNames.isEmpty()) {
@@ -204,7 +180,6 @@ final class CoverageRequirements {
         }
     }
 
-    /** The name under which a design is counted and reported. */
     static String nameOf(Design design) {
         return design instanceof UserDesign userDesign ? userDesign.fullName() : design.name();
     }

@@ -13,7 +13,6 @@ final class DetailedFailure extends Exception {
         super(String.join(System.lineSeparator(), lines), null, false, /* writableStackTrace= */ false);
     }
 
-    /** An error with the failure as its message, and the details as its cause. */
     static AssertionError error(List<String> message, List<String> details) {
         AssertionError error = new AssertionError(
                 String.join(System.lineSeparator(), message), details.isEmpty() ? null : new DetailedFailure(details));

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
-/** Steps on which the design and the specification disagree. {@link CounterexampleHook} makes a file of them. */
+/** Steps on which the design and the specification disagree. */
 final class DivergenceError extends AssertionError {
     private static final long serialVersionUID = 1;
 
@@ -12,7 +12,7 @@ final class DivergenceError extends AssertionError {
     final transient List<Op> ops;
     final transient Divergence divergence;
 
-    /** The actions that took these steps. A run of pagetwin's engine has none. */
+    /** A run of pagetwin's engine has no actions. */
     final transient List<String> actions;
 
     DivergenceError(ChainSetup setup, List<Op> ops, Divergence divergence, List<String> actions) {
@@ -23,7 +23,6 @@ final class DivergenceError extends AssertionError {
         this.divergence = divergence;
     }
 
-    /** Whether the last action is the one that reads back and frees all pages. */
     boolean isInCleanup() {
         return !actions.isEmpty() && actions.getLast().equals(MmActions.CLEANUP);
     }

@@ -17,31 +17,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Writes the two files of a failed test, and builds the text for its assertion message. The files are the
- * counterexample, which lists the failing steps, and an HTML report.
- */
+/** Writes the counterexample and the HTML report of a failed test, and builds its assertion message. */
 final class FailureReport {
-    /** Whether the tests run under Gradle, which sets this system property in its test workers. */
+    /** Gradle sets this system property in its test workers. */
     static final boolean IN_GRADLE = System.getProperty("org.gradle.test.worker") != null;
 
-    /** The default directory for the files: {@code build/pagetwin} under Gradle, or else {@code target/pagetwin}. */
     static final Path DEFAULT_DIRECTORY = Path.of(IN_GRADLE ? "build" : "target", "pagetwin");
 
     private FailureReport() {}
 
     /**
-     * Writes the counterexample and its HTML report. Both files are named after the counterexample's id.
+     * Writes both files, named after the counterexample's id.
      *
-     * @param design the implementation that has failed
      * @return the assertion message without its headline: the places in the source to look at, the failing steps, and
      *     advice on what to do next
      */
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
-        // Replay the steps, and record the states and calls that the report shows.
         RecordedRun recording = RecordedRun.of(cex, design);
-        // Replay them once more, to show on standard error what the design itself prints in these steps.
+        // Replay once more, to show on standard error what the design itself prints in these steps.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = CexOutput.fileIn(directory, cex).toAbsolutePath();
         Path page = Output.freeName(file.resolveSibling(cex.id() + ".html"));
@@ -64,9 +58,8 @@ final class FailureReport {
     }
 
     /**
-     * If the design has a seeded bug (a bug planted on purpose), adds the bug's id to the counterexample. Such a design
-     * has the same name as the correct design. Without the id, a replay would thus run the correct design. The designs
-     * in {@code Designs.ALL} need no id, since a replay finds each of them by its name.
+     * A design with a seeded bug has the name of the correct design, which a replay would run without the bug's id. The
+     * designs in {@code Designs.ALL} need no id, since a replay finds them by name.
      */
     private static Counterexample withSeededBug(Counterexample cex, Design design) {
         return SeededBugs.ALL.stream()

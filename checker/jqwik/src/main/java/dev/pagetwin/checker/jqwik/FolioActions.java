@@ -21,22 +21,12 @@ import net.jqwik.api.state.Action;
 import net.jqwik.api.state.Transformer;
 
 /**
- * Creates the actions of a jqwik chain that work on one randomly chosen folio: they swap it out, migrate it, or bring
- * it back during swapoff. Such work takes several kernel steps, which random single steps would seldom complete.
- * {@link MmActions} adds these actions to its chains.
- *
- * <p>Each action works in two stages:
- *
- * <ol>
- *   <li>{@code drawOrSkip} lets jqwik draw an address from a random generator, an {@link Arbitrary}. The addresses come
- *       from the specification's state, {@code twin.machine()}. If no address fits, the action is skipped.
- *   <li>The action turns that address into a {@link Transformer}, which is the code that takes the steps.
- * </ol>
+ * The actions that swap out one random folio, migrate it, or bring it back during swapoff. Such work takes several
+ * steps, which random single steps would seldom complete.
  */
 final class FolioActions {
     private static final Arbitrary<Integer> STEP_COUNTS = Arbitraries.of(2, 3, 4, 5, 6, 7);
 
-    /** Builds the goals for kernel calls of several steps. */
     private final KernelGoals goals;
 
     private final GoalTransformers transformers;
@@ -44,14 +34,11 @@ final class FolioActions {
     /** Something that the kernel does to a folio in several steps, such as swapping it out. */
     @FunctionalInterface
     interface FolioWork {
-        /** The steps for the folio with this head page. A goal gives the next step, or null when it is done. */
         Goal goalFor(Pfn head);
     }
 
-    /** The address of a folio, and the number of steps to take on it. */
     private record PartialWork(Address at, int steps) {}
 
-    /** The address of a folio to swap out, and the allocation that fails while its tags are saved. */
     private record FailingSave(Address at, Op.Alloc failure) {}
 
     FolioActions(KernelGoals goals, GoalTransformers transformers) {
@@ -61,7 +48,6 @@ final class FolioActions {
 
     // ---- All steps of some work
 
-    /** Does all steps of some work on a random mapped folio. */
     Action.Dependent<Twin> onFolio(String name, FolioWork work) {
         return twin -> drawOrSkip(addressesFor(work, twin.machine()), at -> workAt(name, at, work));
     }
@@ -86,9 +72,8 @@ final class FolioActions {
     // ---- A swap-out in which an allocation fails
 
     /**
-     * Swaps out a folio, and injects an allocation failure. Saving the folio's tags may need several allocations. This
-     * action can make a particular allocation fail, for example the second. The other actions can only make all of them
-     * fail, or none.
+     * Makes one allocation fail while the folio's tags are saved, for example the second. The other actions can only
+     * make all of them fail, or none.
      */
     Action.Dependent<Twin> failingSwapOut() {
         return twin -> drawOrSkip(failingSaves(twin), this::swapOutWithFailure);
@@ -110,10 +95,7 @@ final class FolioActions {
         return workAt("swap out tagalloc=" + save.failure(), save.at(), swapOut);
     }
 
-    /**
-     * Returns a goal with the same steps, except that each step that saves tags gets the allocation failure. A step
-     * stays unchanged if the specification does not allow that failure in it.
-     */
+    /** A step stays unchanged if the specification does not allow the failure in it. */
     private static Goal withFailure(Goal goal, Op.Alloc failure) {
         return m -> {
             Op step = goal.next(m);
@@ -128,7 +110,7 @@ final class FolioActions {
 
     // ---- swapoff
 
-    /** Starts swapoff unless it is running, and brings one swapped-out page back, which Linux calls unuse. */
+    /** Starts swapoff unless it is running, and unuses one page. */
     Action.Dependent<Twin> swapoff() {
         return twin -> drawOrSkip(addressesToUnuse(twin.machine()), this::unuse);
     }
@@ -144,15 +126,13 @@ final class FolioActions {
 
     // ---- From an address to its folio
 
-    /** A generator of the addresses whose folio needs at least one step of the work. Empty if there are none. */
     private static Optional<Arbitrary<Address>> addressesFor(FolioWork work, Machine m) {
         return MmArbitraries.addresses(m, at -> hasNextStep(goalAt(m, at, work), m));
     }
 
     /**
-     * A transformer that does the work on the folio at an address. While jqwik shrinks a chain, it removes earlier
-     * actions, and the folio may then be in another page frame. So the transformer looks up the frame each time it
-     * runs.
+     * Looks up the frame each time it runs, because shrinking removes earlier actions, and the folio may then be in
+     * another frame.
      */
     private Transformer<Twin> workAt(String name, Address at, FolioWork work) {
         return Transformer.mutate(name + " " + describe(at), twin -> {
@@ -161,7 +141,6 @@ final class FolioActions {
         });
     }
 
-    /** The goal of the work for the folio that is mapped at an address. If none is mapped, there is nothing to do. */
     private static Goal goalAt(Machine m, Address at, FolioWork work) {
         Pfn page = m.alive(at.mm()) ? m.mm(at.mm()).page(at.va()) : null;
         return page == null ? Goal.REACHED : work.goalFor(m.head(page));

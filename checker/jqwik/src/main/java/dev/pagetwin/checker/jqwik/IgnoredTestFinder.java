@@ -37,7 +37,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 /**
  * Finds mistakes in a test class that make jqwik silently skip a test or ignore an annotation, so that the build passes
  * without having tested anything. Examples are a private {@code @Property}, or a {@code @BeforeEach} of JUnit Jupiter
- * in a class that only jqwik runs. {@link UnrunHook} reports the problems.
+ * in a class that only jqwik runs.
  */
 final class IgnoredTestFinder {
     private static final String JUPITER_ENGINE = "org.junit.jupiter.engine.JupiterTestEngine";
@@ -51,9 +51,8 @@ final class IgnoredTestFinder {
     }
 
     /**
-     * Whether a test class uses pagetwin, either itself or in an inner class. A class uses pagetwin if it extends one
-     * of pagetwin's base classes for tests, such as {@link LockstepContract}. It also does if one of its methods takes
-     * a chain of pagetwin's random actions as a parameter.
+     * A class uses pagetwin if it or an inner class extends a base class such as {@link LockstepContract}, or has a
+     * method that takes a chain.
      */
     static boolean usesPagetwin(Class<?> test) {
         return TestMethods.isContract(test)
@@ -61,7 +60,6 @@ final class IgnoredTestFinder {
                 || innerClassesOf(test).stream().anyMatch(IgnoredTestFinder::usesPagetwin);
     }
 
-    /** Returns a message for each mistake in the test class. */
     static List<String> findProblems(Class<?> test) {
         IgnoredTestFinder finder = new IgnoredTestFinder(test);
         for (Method method : methodsOf(test)) {
@@ -93,7 +91,6 @@ final class IgnoredTestFinder {
         }
     }
 
-    /** Checks a method that has no {@code @Property} annotation. */
     private void checkOtherMethod(Method method) {
         if (overridesProperty(test, method)) {
             report(method, "jqwik does not run this override of a test; repeat the test's @Property or @Example");
@@ -111,8 +108,7 @@ final class IgnoredTestFinder {
     }
 
     /**
-     * {@code @Always} and {@code @Sometimes} mark conditions for pagetwin to check. pagetwin looks for them only in a
-     * design (the implementation under test), which is a class that implements {@link DesignHooks}.
+     * pagetwin looks for {@code @Always} and {@code @Sometimes} only in a class that implements {@link DesignHooks}.
      */
     private void checkConditionIsInDesign(Method method) {
         boolean isCondition = method.isAnnotationPresent(Always.class) || method.isAnnotationPresent(Sometimes.class);
@@ -121,7 +117,6 @@ final class IgnoredTestFinder {
         }
     }
 
-    /** Checks the annotations of the test class itself, and of its nested classes. */
     private void checkClass() {
         if (!hasJupiterTests(test)) {
             annotationFrom("org.junit.jupiter", test)
@@ -177,7 +172,6 @@ final class IgnoredTestFinder {
         problems.add(test.getName() + "." + method.getName() + ": " + problem);
     }
 
-    /** Whether the method overrides a {@code @Property} method of any supertype of {@code type}. */
     private static boolean overridesProperty(Class<?> type, Method method) {
         List<Class<?>> supertypes = new ArrayList<>(List.of(type.getInterfaces()));
         Class<?> superclass = type.getSuperclass();
@@ -203,7 +197,7 @@ final class IgnoredTestFinder {
         return Stream.of(method.getParameters()).anyMatch(parameter -> parameter.isAnnotationPresent(ForAll.class));
     }
 
-    /** Whether the class also has tests for JUnit Jupiter. If so, Jupiter's annotations in it are not a mistake. */
+    /** If the class has Jupiter tests too, Jupiter's annotations in it are no mistake. */
     private static boolean hasJupiterTests(Class<?> type) {
         return methodsOf(type).stream().anyMatch(IgnoredTestFinder::isJupiterTest)
                 || innerClassesOf(type).stream().anyMatch(IgnoredTestFinder::hasJupiterTests);
@@ -219,7 +213,6 @@ final class IgnoredTestFinder {
         return ReflectionSupport.tryToLoadClass(JUPITER_ENGINE).toOptional().isPresent();
     }
 
-    /** The element's first annotation from this package or its subpackages, as text such as {@code @BeforeEach}. */
     private static Optional<String> annotationFrom(String packagePrefix, AnnotatedElement element) {
         for (Annotation annotation : element.getAnnotations()) {
             if (annotation.annotationType().getName().startsWith(packagePrefix + ".")) {
@@ -229,10 +222,7 @@ final class IgnoredTestFinder {
         return Optional.empty();
     }
 
-    /**
-     * The class's own and inherited member classes. Abstract classes are left out, since they run only through their
-     * subclasses.
-     */
+    /** Abstract classes are left out, since they run only through their subclasses. */
     private static List<Class<?>> nestedClassesOf(Class<?> type) {
         List<Class<?>> nested = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
@@ -248,14 +238,12 @@ final class IgnoredTestFinder {
         return nested;
     }
 
-    /** The nested classes that are not static. */
     private static List<Class<?>> innerClassesOf(Class<?> type) {
         return nestedClassesOf(type).stream()
                 .filter(nested -> !Modifier.isStatic(nested.getModifiers()))
                 .toList();
     }
 
-    /** The class's own and inherited methods, without the inherited methods that it overrides. */
     private static List<Method> methodsOf(Class<?> type) {
         return ReflectionSupport.findMethods(type, _ -> true, HierarchyTraversalMode.TOP_DOWN);
     }

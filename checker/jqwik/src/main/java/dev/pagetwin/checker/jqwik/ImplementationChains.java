@@ -21,12 +21,7 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * Generates the random chains of actions with which jqwik tests pagetwin's own implementation against the
- * specification.
- *
- * <p>The implementation has several variants, called <em>designs</em>. They differ, for example, in how they store
- * saved tags. The default variant is the <em>reference</em>. For each chain, jqwik first draws one of several correct
- * designs, and then draws a chain for that design.
+ * Generates chains that test pagetwin's own implementation. Each chain runs on one of several correct designs.
  *
  * @hidden
  */
@@ -35,7 +30,7 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
     /** The number of chains that a test should draw from {@link #ofOtherDesigns}. */
     public static final int TRIES_OF_OTHER_DESIGNS = 500;
 
-    /** For each design: its weight, which is how often it is drawn relative to the others, and its chains. */
+    /** The chains of each design, with their relative weight. */
     private final List<Tuple2<Integer, LockstepChains>> weightedDesigns;
 
     private ImplementationChains(List<Tuple2<Integer, LockstepChains>> weightedDesigns) {
@@ -64,30 +59,22 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
                 Tuple.of(1, refiningSpec(StoreDesign.INLINE)),
                 Tuple.of(2, refiningSpec(Mte2020Design.CACHED)),
                 Tuple.of(4, refiningSpec(AdiDesign.REPAIRED))));
-        // Add the sample designs, which are written and loaded like a user's own class.
         SuiteDesigns.loadAll().forEach(design -> designs.add(Tuple.of(1, refiningSpec(design))));
         return new ImplementationChains(designs);
     }
 
-    /** Chains in which the design's whole state must equal the specification's after each step. */
     private static LockstepChains equalToSpec(Design design) {
         LockstepChains chains = refiningSpec(design).comparing(Compare.STATE);
         chains.usesOpenings = true;
         return chains;
     }
 
-    /**
-     * Chains in which the design must keep the specification's guarantees, such as that no tag is lost, but may make
-     * its own choices otherwise. The chains do not check whether they have tested enough of the design.
-     */
+    /** The design must keep the specification's guarantees, but may make its own choices otherwise. */
     private static LockstepChains refiningSpec(Design design) {
         return LockstepChains.ofBuiltIn(design).leavingCoverageToSearch();
     }
 
-    /**
-     * Draws a design by its weight, and then a chain for that design. {@link Arbitraries#frequencyOf} would do the
-     * same, but works only in jqwik's own threads.
-     */
+    /** Draws by hand, because {@link Arbitraries#frequencyOf} works only in jqwik's own threads. */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         List<Tuple2<Integer, RandomGenerator<ActionChain<Twin>>>> generators = new ArrayList<>();

@@ -32,40 +32,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs one of pagetwin's checks inside a JUnit test, and translates the check's verdict for JUnit. An example of a
- * check is the replay of a directory of counterexamples. A check gives the same verdict here as on the command line.
- *
- * <p>A check has a {@link TestResult} for each of its parts, for example for each replayed file. All parts together are
- * a single JUnit test, which ends as follows:
- *
- * <ul>
- *   <li>If a part has failed, the JUnit test fails.
- *   <li>The JUnit test also fails if a part is inconclusive, which means that something important was not tested. This
- *       does not hold for a part that is <em>beyond the model</em>: it needs something that pagetwin does not model.
- *   <li>Otherwise the JUnit test passes if the check's verdict is PASS, and is skipped if it is not.
- * </ul>
- *
- * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure, which is a file
- * with the failing steps.
+ * Runs one of pagetwin's checks as a single JUnit test, with the same verdict as on the command line. The test fails if
+ * a part has failed, or is inconclusive without being beyond the model. Otherwise it passes if the verdict is PASS, and
+ * is skipped if it is not.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class JunitCheck implements FailureWriter {
-    /** The default directory for counterexample files and HTML reports. */
     public static final Path DEFAULT_REPORTS = FailureReport.DEFAULT_DIRECTORY;
 
     private final String name;
     private final Path reports;
 
-    /** The messages about bad input, such as an unreadable file, that the check has reported. */
     private final List<String> inputErrors = new ArrayList<>();
 
-    /** The names of the failed parts for which a counterexample was written. */
     private final Set<String> failuresWithCounterexample = new HashSet<>();
 
-    /**
-     * @param name the name of the JUnit test's method, which is printed with the verdict
-     * @param reports the directory for counterexample files and HTML reports
-     */
+    /** @param name the name of the JUnit test's method, which is printed with the verdict */
     public JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
@@ -93,7 +75,6 @@ public final class JunitCheck implements FailureWriter {
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
-        // The heartbeat prints the check's progress every few seconds. It never asks the check to stop.
         Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
@@ -103,22 +84,15 @@ public final class JunitCheck implements FailureWriter {
             reportToJunit(result);
             return result;
         } finally {
-            // End the test's line of progress on the console, if no verdict has ended it.
             ConsoleStatusLine.endWithoutPass();
         }
     }
 
-    /**
-     * Handles a failure whose steps pagetwin could not shorten. Writes its file, and returns the JUnit test's error.
-     */
     AssertionError errorOf(UnshrunkFailure failure) {
         return errorOf(EarlyFailures.reportUnshrunk(failure, context(Progress.NONE, Stop.NEVER)));
     }
 
-    /**
-     * The settings with which a check runs under JUnit, which are the defaults. On the command line, a baseline can
-     * list known failures that do not count. Here there is no baseline, so every failure counts as a "new" failure.
-     */
+    /** There is no baseline under JUnit, so every failure counts as new. */
     private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
                 Budget.DEFAULT,
@@ -132,17 +106,16 @@ public final class JunitCheck implements FailureWriter {
                 inputErrors::add);
     }
 
-    /** Writes a counterexample's file and HTML report. Returns a failed result that is named by the file's id. */
+    /** Returns a failed result that is named by the file's id. */
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
         lines.addAll(notes);
         failuresWithCounterexample.add(cex.id());
-        // The files are already written, so only a plain result is needed. The lines above name the files.
+        // The files are already written, so only a plain result is needed.
         return FailureResults.resultWithoutFile(cex).withDetail(String.join("\n", lines));
     }
 
-    /** Prints or throws the verdict, as the class comment describes. */
     private void reportToJunit(RunResult result) {
         if (!inputErrors.isEmpty()) {
             BadInput refused = new BadInput(inputErrors);
@@ -185,8 +158,8 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * Builds the error of a check that has not passed. Build tools print an error's message several times, but its
-     * cause only once. So the message shows only one failure in full, and the rest goes into the cause.
+     * Build tools print an error's message several times, but its cause only once. So the message shows only one
+     * failure in full, and the rest goes into the cause.
      */
     private AssertionError errorOf(RunResult result) {
         TestResult mainFailure = findMainFailure(result);
@@ -196,10 +169,6 @@ public final class JunitCheck implements FailureWriter {
         return DetailedFailure.error(message, cause);
     }
 
-    /**
-     * Chooses the failure to show in full: the first failure that has a counterexample, or else the first failure.
-     * Returns null if nothing has failed.
-     */
     private @Nullable TestResult findMainFailure(RunResult result) {
         List<TestResult> failures =
                 result.tests().stream().filter(TestResult::isNewFailure).toList();
@@ -211,7 +180,6 @@ public final class JunitCheck implements FailureWriter {
         return failures.isEmpty() ? null : failures.get(0);
     }
 
-    /** The main failure in full, the verdict's sentence, and a headline for each other failed or inconclusive part. */
     private static List<String> errorMessage(RunResult result, @Nullable TestResult mainFailure) {
         List<String> lines = new ArrayList<>();
         for (TestResult part : result.tests()) {
@@ -236,7 +204,6 @@ public final class JunitCheck implements FailureWriter {
         return lines;
     }
 
-    /** The headline and the details of each wanted part, except for passed parts without details. */
     private static List<String> describeParts(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult part : result.tests()) {

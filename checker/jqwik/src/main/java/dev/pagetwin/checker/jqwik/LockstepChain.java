@@ -14,38 +14,25 @@ import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Wraps one of jqwik's action chains. The chain's state is a {@link Twin}, which runs each step on both the
- * specification and the design (the implementation under test). The wrapper adds two things:
- *
- * <ul>
- *   <li>The chain fails as soon as the two sides disagree, which is called a divergence.
- *   <li>{@link #run} ends with a cleanup that reads back and frees all pages, to reveal lost tags and leaks.
- * </ul>
- *
- * <p>The wrapper also remembers how it has failed, because the user's property may catch or wrap the error.
+ * A jqwik chain that fails at the first divergence, and ends with the cleanup. It remembers how it has failed, because
+ * the user's property may catch or wrap the error.
  */
 final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
 
-    /** The design, the size of the modelled machine (its preset), and the test's options. */
     private final ChainSetup setup;
 
-    /** Reads back and frees all pages, after the last action. */
     private final Consumer<Twin> cleanup;
 
     /** Is called with the final state of a run that has passed or diverged. */
     private final Consumer<Twin> afterRun;
 
-    /** The error to report if the two sides have disagreed; null otherwise. */
     private @Nullable DivergenceError divergence;
 
-    /**
-     * Identifies how the run has failed, whether by a divergence or otherwise; null if it has not. While jqwik shrinks
-     * the chain, a shorter chain is accepted only if it has an equal failure.
-     */
+    /** While jqwik shrinks, a shorter chain is accepted only if it has an equal failure. */
     private volatile @Nullable TryFailure failure;
 
-    /** The number of invariants that the user has added. A {@link #failure} names a broken invariant by its number. */
+    /** A {@link #failure} names a user's invariant by its number. */
     private int invariantCount;
 
     /** Unlike the running state of the wrapped chain, this state also covers the cleanup. */
@@ -77,7 +64,7 @@ final class LockstepChain implements ActionChain<Twin> {
         try {
             return runAndCleanUp();
         } catch (AssertionError | RuntimeException e) {
-            // If one of the user's invariants has failed, it has already set the field. See withInvariant.
+            // If one of the user's invariants has failed, it has already set the field.
             if (failure == null) {
                 failure = TryFailure.of(e);
             }
@@ -118,7 +105,6 @@ final class LockstepChain implements ActionChain<Twin> {
                 thrown.getCause());
     }
 
-    /** Ends a run in which the two sides disagree. Remembers its error, and returns that error. */
     private DivergenceError recordDivergence(Divergence found, Twin twin) {
         List<String> actions = new ArrayList<>(transformations());
         if (chain.running() == RunningState.SUCCEEDED) {
@@ -131,15 +117,11 @@ final class LockstepChain implements ActionChain<Twin> {
         return error;
     }
 
-    /** The divergence of this run, or null. It is available even if the property has caught or wrapped the error. */
     @Nullable
     DivergenceError divergence() {
         return divergence;
     }
 
-    /**
-     * How this run has failed, even if the property has caught or wrapped the error. Null if the run has not failed.
-     */
     @Nullable
     TryFailure failure() {
         return failure;
@@ -194,8 +176,8 @@ final class LockstepChain implements ActionChain<Twin> {
     }
 
     /**
-     * Compares by identity, just as {@code Object} does. The override is needed nevertheless: without an {@code equals}
-     * in this class, jqwik's report of a failure would not list the actions that the chain has run.
+     * Compares by identity, as {@code Object} does. Without an {@code equals} in this class, jqwik's report of a
+     * failure would not list the actions that the chain has run.
      */
     @Override
     public boolean equals(@Nullable Object other) {

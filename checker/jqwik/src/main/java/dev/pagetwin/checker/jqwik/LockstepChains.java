@@ -33,10 +33,9 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * Generates random tests of a <em>design</em>, which is an implementation under test. Each test is a <em>chain</em>
- * (jqwik's {@link ActionChain}): a random sequence of mm actions. Running a chain applies each action to both the
- * specification and the design, and compares the two. A {@link Twin} holds the specification and the design. For
- * example:
+ * Generates random tests of a design. Each test is a <em>chain</em> (jqwik's {@link ActionChain}): a random sequence of
+ * mm actions. Running a chain applies each action to both the specification and the design, and compares the two. A
+ * {@link Twin} holds the specification and the design. For example:
  *
  * <pre>
  * &#64;Property
@@ -46,11 +45,9 @@ import org.apiguardian.api.API;
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
- * <p>For each chain, jqwik draws a <em>preset</em>, which is a named size of the modelled machine with a set of
- * operations. Then it draws up to 80 actions and their arguments. A kernel call, such as "swap out", consists of
- * several atomic <em>steps</em>. Each step is an operation, such as {@code reclaim.unmap}, with arguments. An action is
- * a whole call, or only one or a few of its steps. If it leaves the call unfinished, the next actions race with it.
- * {@link ActionChain#run} ends by reading back and freeing all pages.
+ * <p>For each chain, jqwik draws a preset. Then it draws up to 80 actions and their arguments. A kernel call, such as
+ * "swap out", consists of several steps. An action is a whole call, or only one or a few of its steps. If it leaves the
+ * call unfinished, the next actions race with it. {@link ActionChain#run} ends by reading back and freeing all pages.
  *
  * <p>The machines are far smaller than real ones. {@link LockstepContract} adds tests on machines of real size, replays
  * of known counterexamples, and exhaustive searches. For details, see "What is checked when" in the manual's
@@ -79,42 +76,32 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     final Design design;
 
-    /** The presets that the user has named, or else the default presets. */
     final List<Preset> requestedPresets;
 
-    /** The requested presets that apply to the design. */
     final List<Preset> presets;
 
-    /** Which steps the chains may take. {@link #where} narrows this. */
     Predicate<Op> allowed = _ -> true;
-    /** How strictly the design is compared with the specification. */
     Compare compare;
-    /** The directory for counterexamples and their reports. */
     Path reports = FailureReport.DEFAULT_DIRECTORY;
 
-    /** The most steps that a chain may take. See {@link #withMaxSteps}. */
     int maxSteps = Integer.MAX_VALUE;
-    /** Whether {@link #withFullCoverage} was called. */
     boolean requiresFullCoverage;
 
     /**
-     * The actions of {@link #withAction}, with their weights. Each action is a {@code CountedUserAction}. The field's
-     * type does not say so, because the javadoc of the public API is built without that internal class.
+     * The actions of {@link #withAction}, with their weights. Each is a {@code CountedUserAction}. The type does not
+     * say so, because the API's javadoc is built without that internal class.
      */
     List<Tuple2<Integer, Action<Twin>>> userActions = List.of();
 
     /**
-     * Whether the chains skip the check that enough of the design was tested. They skip it if another test, such as
-     * {@link LockstepContract#searchAgrees}, makes that check.
+     * Set if another test, such as {@link LockstepContract#searchAgrees}, checks that enough of the design was tested.
      */
     boolean leavesCoverageToSearch;
 
-    /** Whether the user has restricted the operations with {@link #only}, {@link #without} or {@link #where}. */
     boolean isRestricted;
 
     /**
-     * Whether the design is built into pagetwin. Only built-in designs are tested with calls on whole ranges of pages.
-     * Those calls exist to test pagetwin's own optimised loops.
+     * Only built-in designs are tested with calls on whole ranges, which exist to test pagetwin's own optimised loops.
      */
     boolean isBuiltIn;
 
@@ -172,8 +159,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a seeded bug, which is a deliberately faulty variant of a design. The variant is compared with the
-     * specification as strictly as the original design is.
+     * Chains for a seeded bug. Its design is compared with the specification as strictly as the original design is.
      *
      * @throws BadInput if a preset is unknown, or none applies
      * @hidden
@@ -193,7 +179,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private static LockstepChains inPresets(Design design, String... names) {
-        // If there are no names, this selects the default presets. The string "preset" is for error messages.
         List<Preset> requestedPresets = PresetSelection.expandNames("preset", List.of(names));
         return new LockstepChains(design, requestedPresets);
     }
@@ -234,8 +219,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
-        // A step may be wrapped in a Raced, which adds another CPU's access or held lock. Raced.withoutRace
-        // unwraps it, so that the user's condition need not know about races.
+        // Unwrap a Raced, so that the user's condition need not know about races.
         copy.allowed = allowed.and(op -> condition.test(Raced.withoutRace(op)));
         return copy;
     }
@@ -315,9 +299,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /**
-     * Returns chains that do not check whether enough of the design was tested. See {@link #leavesCoverageToSearch}.
-     */
     LockstepChains leavingCoverageToSearch() {
         LockstepChains copy = copy();
         copy.leavesCoverageToSearch = true;
@@ -347,7 +328,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             // Make the property fail at its end if this action has never run.
             ChainStatistics.current().requirements().requireAction(action);
         }
-        // TestSetup builds the chains from this object's options.
         return new TestSetup(this).generator(genSize);
     }
 
@@ -356,11 +336,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return EdgeCases.none();
     }
 
-    /** Whether at least one preset has a step of this kind of operation that is {@link #allowed}. */
     boolean allowsAnyStepOf(OpKind kind) {
         for (Preset preset : presets) {
             if (preset.enables(kind)) {
-                // List every step of this kind whose argument values the preset permits.
                 List<Op> ops = kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value));
                 if (ops.stream().anyMatch(allowed)) {
                     return true;
@@ -384,7 +362,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         }
     }
 
-    /** The kinds of operation with these names. The name of a kernel path stands for all operations of that path. */
     private static Set<OpKind> kindsNamed(String... names) {
         Set<OpKind> kinds = new HashSet<>();
         for (String name : names) {

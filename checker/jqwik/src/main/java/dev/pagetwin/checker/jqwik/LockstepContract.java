@@ -26,9 +26,8 @@ import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A base class for testing a design against the specification: extend it and implement {@link #design}. A design is
- * your implementation of the hooks, which are the methods that the modelled kernel calls, for example to save tags. The
- * subclass inherits five tests:
+ * A base class for testing a design against the specification: extend it and implement {@link #design}. The subclass
+ * inherits five tests:
  *
  * <ul>
  *   <li>{@link #randomRunsAgree} runs <em>chains</em>, which are random sequences of operations that jqwik draws.
@@ -38,9 +37,8 @@ import org.opentest4j.TestAbortedException;
  *   <li>{@link #fixedCounterexamplesPass} replays the counterexamples (failing runs) of your earlier bugs.
  * </ul>
  *
- * <p>The tests run in <em>presets</em>. A preset is a named size of the modelled machine, with a set of operations. A
- * failed test prints the shortest failing run that it has found. It also writes that run's counterexample file and HTML
- * report to the directory {@link #reports}.
+ * <p>The tests run in the {@code presets}. A failed test prints the shortest failing run that it has found. It also
+ * writes that run's counterexample file and HTML report to the directory {@link #reports}.
  *
  * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains of
  * {@link #randomRunsAgree}, and {@link #searchAgrees} then makes twice that number of runs.
@@ -49,25 +47,19 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** The suffixes of the files that {@link #fixedCounterexamplesPass} runs. */
     static final List<String> SUFFIXES = CexFiles.REPLAYED;
 
     /**
-     * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule. Besides ordinary random
-     * runs, the schedule has replays of known counterexamples, runs on machines of real size, and exhaustive runs. For
-     * a user's design, 2,000 runs include the first lap through the machines of real size, and all exhaustive runs.
+     * For a user's design, 2,000 runs include the first lap through the machines of real size, and all exhaustive runs.
      */
     private static final int DEFAULT_RUNS = 2_000;
 
-    /**
-     * The search makes this many runs for each chain that {@code pagetwin.tries} asks for. The default numbers of runs
-     * and of chains have the same ratio.
-     */
+    /** The default numbers of runs and of chains have the same ratio. */
     private static final int RUNS_PER_TRY = 2;
 
     /**
-     * The presets that {@link #everyStateAgrees} searches by default. A design can deal with three areas: swap, tag
-     * storage and contiguous PTEs. These presets combine each area with fork, mremap, mprotect, zap and migration.
+     * Combines each area of a design (swap, tag storage and contiguous PTEs) with fork, mremap, mprotect, zap and
+     * migration.
      */
     private static final List<String> DEFAULT_EXHAUSTIVE_PRESETS = List.of(
             "swap+zap",
@@ -134,9 +126,8 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design has none of the seeded bugs. A seeded bug is a known mistake that pagetwin keeps in a faulty
-     * variant of its own code. This test replays each such bug's counterexample that applies to your design. Each
-     * counterexample needs its own preset, so nothing is run if {@link #presets} is not empty.
+     * The design has none of the seeded bugs. This test replays each seeded bug's counterexample that applies to your
+     * design. Each counterexample needs its own preset, so nothing is run if {@link #presets} is not empty.
      *
      * @throws AssertionError if the design diverges
      */
@@ -174,7 +165,6 @@ public abstract class LockstepContract {
         statistics.addDetailLine("exhaustive: " + schedule.progressAfter(count).describeExhaustiveRuns());
     }
 
-    /** The first {@code count} runs of the schedule. Each run gets its own seed, derived from the given seed. */
     private static List<PlannedRun> planRuns(RunSchedule schedule, int count, long seed) {
         return IntStream.range(0, count)
                 .mapToObj(number -> schedule.planRun(number, RunBatch.seedOfRun(seed, number)))
@@ -221,10 +211,7 @@ public abstract class LockstepContract {
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
-    /**
-     * Says that a test has nothing to run. The test still passes, since Maven would warn of a skipped test in every
-     * build.
-     */
+    /** The test passes, since Maven would warn of a skipped test in every build. */
     private static void printNothingToRun(String test, String reason) {
         ConsoleStatusLine.finish(test, "nothing to run, since " + reason);
     }

@@ -20,23 +20,15 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * Generates the simulated machines on which jqwik's random tests run. Each generator is a jqwik {@link Arbitrary}. A
- * {@code Design} parameter is the implementation under test. {@link TestSetup} chooses a machine in two draws:
+ * Generates the machines of jqwik's random tests: first a preset, then a variant of it.
  *
- * <ol>
- *   <li>{@link #presets} draws a <em>preset</em>, which is a named machine size with a set of operations.
- *   <li>{@link #variants} or {@link #wideVariants} then draws a variant of that preset.
- * </ol>
- *
- * <p>A <em>wide</em> variant has more addresses, frames and swap slots, to make room for calls on whole ranges of pages
- * ({@link RangeActions}). Randomly drawn single steps still use only the preset's few addresses and frames, so
- * that they often touch the same page.
+ * <p>A wide variant has more addresses, frames and swap slots, to make room for calls on whole ranges of pages
+ * ({@link RangeActions}). Randomly drawn single steps still use only the preset's few addresses and frames, so that
+ * they often touch the same page.
  */
 final class MachineArbitraries {
-    /** The base weight of a preset. See {@link #presets}. */
     private static final int PRESET_WEIGHT = 100;
 
-    // The sizes of a wide machine.
     private static final int MIN_MMS = 3;
     private static final int MIN_VAS = 12;
     private static final int MIN_FRAMES = 20;
@@ -45,9 +37,8 @@ final class MachineArbitraries {
     private static final int DATA_VALUES = 16;
 
     /**
-     * The number of granules (the tagged units) in a page of a wide machine. Each pair is (weight, granules). The odd
-     * numbers test a half-used byte, since a byte holds two tags. 256 is the number in a real page, and is large enough
-     * to test designs that compress tags.
+     * Each pair is (weight, granules in a page of a wide machine). The odd numbers test a half-used byte, since a byte
+     * holds two tags. 256 is the number in a real page, and is large enough to test designs that compress tags.
      */
     private static final Arbitrary<Integer> GRANULES =
             Arbitraries.frequency(Tuple.of(2, 1), Tuple.of(2, 3), Tuple.of(3, 4), Tuple.of(1, 32), Tuple.of(1, 256));
@@ -55,7 +46,7 @@ final class MachineArbitraries {
     private MachineArbitraries() {}
 
     /**
-     * Draws a preset. The weights make sure that a preset with a rare operation comes up often enough:
+     * The weights make sure that a preset with a rare operation comes up often enough:
      *
      * <ol>
      *   <li>Each preset starts with a weight of 100 ({@link #PRESET_WEIGHT}).
@@ -97,20 +88,18 @@ final class MachineArbitraries {
     }
 
     /**
-     * Whether the preset may get a wide variant. A wide machine tests the implementation's optimised loops over ranges.
-     * Those loops are not used if the machine has regions of tag storage that it lends out as ordinary RAM.
+     * A wide machine tests the implementation's optimised loops over ranges. Those loops are not used if the machine
+     * has regions of tag storage that it lends out as ordinary RAM.
      */
     static boolean canWiden(Preset preset) {
         return preset.bounds().regions().isEmpty();
     }
 
-    /** Draws a wide variant of a preset, with a random number of granules and a random kernel configuration. */
     static Arbitrary<Preset> wideVariants(Preset preset, Design design) {
         return Combinators.combine(GRANULES, profiles(design))
                 .as((granules, profile) -> preset.withBounds(widened(preset.bounds(), granules, profile)));
     }
 
-    /** Draws a kernel configuration, and replaces it by the closest that the design supports. */
     private static Arbitrary<Profile> profiles(Design design) {
         Arbitrary<SaveAt> whenTagsAreSaved =
                 Arbitraries.frequency(Tuple.of(3, SaveAt.WRITEBACK), Tuple.of(1, SaveAt.UNMAP));

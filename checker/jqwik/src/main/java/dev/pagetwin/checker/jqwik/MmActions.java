@@ -29,15 +29,9 @@ import net.jqwik.api.state.ChangeDetector;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions from which jqwik builds a chain, which is a random sequence of actions for one test. They run on a
- * {@link Twin}: the specification and the implementation, stepped together.
+ * The actions from which jqwik builds a chain.
  *
- * <p>A <em>step</em> is one atomic operation of the kernel. A <em>call</em>, such as "swap out", takes several steps.
- * An action may stop before the last step of a call, so that later actions race with the unfinished call.
- *
- * <p>Most actions below have the form {@code drawOrSkip(choices, run)}. jqwik draws one of the choices, which all fit
- * the specification's state, {@code twin.machine()}. If there is no choice, the action is skipped. {@code run} turns
- * the drawn choice into a {@link Transformer}, which is jqwik's name for the code that takes the steps.
+ * <p>An action may stop before the last step of a call, so that later actions race with the unfinished call.
  *
  * <p>jqwik shrinks a failing chain by removing actions, so each action must be able to run in any state. If a step is
  * then no longer possible, the specification and the implementation just reject it.
@@ -45,20 +39,17 @@ import net.jqwik.api.state.Transformer;
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
-    /** The name of the action that runs {@link #cleanUp}. Every chain also ends with this action. */
+    /** The name of the action that ends every chain. */
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;
-    /** Draws the steps that fit a state. An arbitrary is jqwik's name for a generator of random values. */
     private final MmArbitraries arbitraries;
-    /** Builds the goals for kernel calls of several steps, such as a swap-out or a migration. */
     private final KernelGoals goals;
 
     private final GoalTransformers transformers;
     private final FolioActions folioActions;
 
     /**
-     * @param preset the size of the machine, and the operations that are enabled
      * @param arbitraries draws single steps. It may use only a part of the preset's machine
      * @param allowed the steps that the user allows. No action takes any other step
      * @param maxSteps the limit on a chain's steps. Once it is reached, further actions do nothing
@@ -71,10 +62,7 @@ final class MmActions {
         this.folioActions = new FolioActions(goals, transformers);
     }
 
-    /**
-     * The chains that start from the twin that {@code boot} creates. The numbers are the relative weights of the
-     * actions.
-     */
+    /** The numbers are the relative weights of the actions. */
     ActionChainArbitrary<Twin> chains(Supplier<Twin> boot) {
         return ActionChain.startWith(boot)
                 .withAction(30, singleStep())
@@ -98,25 +86,18 @@ final class MmActions {
                 .improveShrinkingWith(KeepLaterActions::new);
     }
 
-    /**
-     * Reads back and frees all pages. Many lost memory tags show only when a page is mapped again, and many leaks only
-     * when all memory is free.
-     */
+    /** Many lost tags show only when a page is mapped again, and many leaks only when all memory is free. */
     void cleanUp(Twin twin) {
         Cleanup.appendTo(transformers.resume(twin));
     }
 
     // ---- Any operation
 
-    /**
-     * Takes one enabled step, that is, a step whose precondition holds. If the step begins a call, the call stays
-     * unfinished, and the next actions race with it.
-     */
+    /** If the step begins a call, the call stays unfinished, and the next actions race with it. */
     private Action.Dependent<Twin> singleStep() {
         return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), op -> takeStep("step ", op));
     }
 
-    /** Takes one enabled step, and then finishes all unfinished calls except swapoff. */
     private Action.Dependent<Twin> wholeCall() {
         return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), this::makeCall);
     }
@@ -143,22 +124,18 @@ final class MmActions {
 
     // ---- Longer sequences, which random single steps would seldom complete
 
-    /** Faults a page in if necessary, and stores a memory tag in it. */
     private Action.Dependent<Twin> storeTag() {
         return twin -> drawOrSkip(arbitraries.tagStores(twin.machine()), this::faultAndStore);
     }
 
-    /** Faults a page in if necessary, and stores data in it. */
     private Action.Dependent<Twin> storeData() {
         return twin -> drawOrSkip(arbitraries.dataStores(twin.machine()), this::faultAndStore);
     }
 
-    /** Faults in a page that has no present PTE, and reads it. */
     private Action.Dependent<Twin> loadData() {
         return twin -> drawOrSkip(arbitraries.faultingLoads(twin.machine()), this::faultAndLoad);
     }
 
-    /** Finishes all calls that earlier actions have left unfinished, except swapoff. */
     private Action.Dependent<Twin> finishAllWork() {
         return twin -> {
             if (!hasNextStep(goals.finishAllWork(), twin.machine())) {
@@ -233,18 +210,15 @@ final class MmActions {
 
     // ---- Goals. A goal gives the next step for a state m, or null when it is done.
 
-    /** A goal that takes the given step, and then finishes all unfinished calls except swapoff. */
     private Goal wholeCallFrom(Op first) {
         return justStep(first).then(goals.finishAllWork());
     }
 
-    /** A goal that takes just this step. */
     private static Goal justStep(Op op) {
         Goal repeatForever = _ -> op;
         return repeatForever.once();
     }
 
-    /** Adds the race to each step of the goal in which it is possible. */
     private static Goal withRace(Goal goal, Race race) {
         return m -> {
             Op op = goal.next(m);

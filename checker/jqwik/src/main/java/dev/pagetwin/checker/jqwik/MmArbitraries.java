@@ -37,15 +37,10 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * Generates the random operations and addresses for the test actions in {@link MmActions}. Each generator is a jqwik
- * {@link Arbitrary}, and draws only values that fit the specification's current state, the {@code Machine m}. A method
- * returns an empty {@code Optional} if no value fits.
+ * Draws operations and addresses that fit the specification's current state. A method returns an empty {@code Optional}
+ * if no value fits.
  *
- * <p>An <em>operation</em> is one atomic action of the kernel with all its arguments, such as "write back page 3". Its
- * <em>kind</em> is "write back". An operation is <em>enabled</em> if its precondition holds.
- *
- * <p>{@code combine(a, b).as(f)} draws from {@code a} and {@code b}, and passes the values to {@code f}. This class
- * avoids {@link Arbitrary#flatMap}, which works only in jqwik's own threads, because pagetwin also draws in others.
+ * <p>Avoids {@link Arbitrary#flatMap}, which works only in jqwik's own threads, because pagetwin also draws in others.
  */
 final class MmArbitraries {
     /**
@@ -54,18 +49,12 @@ final class MmArbitraries {
      */
     private static final int MAX_PTE_ACCESSES = 4;
 
-    /** Whether the preset lets another CPU use a PTE in the middle of an operation. */
     private final boolean hasRaces;
 
     private final WeightedOps operations;
 
-    /** A load or store, which may first have to fault its page in. */
     record Access(MmId mm, Va va, Op op) {}
 
-    /**
-     * @param preset the size of the machine, and the operations that it has
-     * @param allowed the operations that the user allows
-     */
     MmArbitraries(Preset preset, Predicate<Op> allowed) {
         hasRaces = preset.hasRaces();
         operations = new WeightedOps(preset, allowed);
@@ -73,14 +62,13 @@ final class MmArbitraries {
 
     // ---- Any operation
 
-    /** Draws an enabled operation. {@code op.guard(m)} is null for those, and is otherwise the reason for rejection. */
     Optional<Arbitrary<Op>> enabledOps(Machine m) {
         return operations.matching(op -> op.guard(m) == null);
     }
 
     /**
-     * Draws an operation that the specification rejects. {@link RejectionRanks#rank} rates how much a rejection is
-     * worth testing: a missing process rates low, and a writeback in progress rates high.
+     * {@link RejectionRanks#rank} rates how much a rejection is worth testing: a missing process rates low, and a
+     * writeback in progress rates high.
      */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minRank) {
         return operations.matching(op -> RejectionRanks.rank(op.guard(m)) >= minRank);
@@ -88,7 +76,6 @@ final class MmArbitraries {
 
     // ---- Operations that race with another CPU
 
-    /** Draws an enabled operation together with a race: another CPU uses a present PTE during the operation. */
     Optional<Arbitrary<Raced>> racedOps(Machine m) {
         Optional<Arbitrary<Address>> mappedAddresses = addresses(m, at -> hasRaces && isPresent(m, at));
         if (mappedAddresses.isEmpty()) {
@@ -99,7 +86,6 @@ final class MmArbitraries {
     }
 
     private static Arbitrary<PteRace> pteRaces(Machine m, Arbitrary<Address> mappedAddresses) {
-        // In three of four cases, the race comes just before the operation writes the PTE, and otherwise before a read.
         // A race before a write finds the most bugs, since it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
         Arbitrary<Integer> accessNumbers = uniformBetween(1, MAX_PTE_ACCESSES);
@@ -121,8 +107,7 @@ final class MmArbitraries {
 
     /**
      * Chooses the other CPU's access so that it changes the PTE if possible: a store makes a clean PTE dirty, and a
-     * load makes an old PTE young. For any other PTE, the access is a read by GUP-fast, which walks the page table
-     * without locks.
+     * load makes an old PTE young. For any other PTE, the access is a read by GUP-fast.
      */
     private static RacingAccess accessByOtherCpu(Machine m, Address at) {
         Pte.Present pte = m.mm(at.mm()).presentAt(at.va());
@@ -152,21 +137,18 @@ final class MmArbitraries {
         // A store to the whole page needs no granule, so the drawn number is reused to choose the number of objects.
         int objects = granule + 1;
         if (prefersWholePage && objects >= 2) {
-            // Divide the page into that many objects, and tag each object.
             return access(at, new TagHeap(at.mm(), at.va(), objects, tag));
         }
-        // arm64's STG instruction stores the tag of one granule, the tagged unit of a page.
         return access(at, new Stg(at.mm(), at.va(), granule, tag));
     }
 
-    /** Draws a store of data. The value is the highest possible, so that it differs from the zero of a new page. */
+    /** Stores the highest value, so that it differs from the zero of a new page. */
     Optional<Arbitrary<Access>> dataStores(Machine m) {
         int highestValue = m.bounds().data() - 1;
         Function<Address, Access> storeTo = at -> access(at, new Store(at.mm(), at.va(), highestValue));
         return addresses(m, at -> vma(m, at).prot().writable()).map(addresses -> addresses.map(storeTo));
     }
 
-    /** Draws a load from a readable address that has no present PTE. */
     Optional<Arbitrary<Access>> faultingLoads(Machine m) {
         Function<Address, Access> loadFrom = at -> access(at, new Load(at.mm(), at.va()));
         return addresses(m, at -> vma(m, at).prot().readable() && !isPresent(m, at))
@@ -175,16 +157,11 @@ final class MmArbitraries {
 
     // ---- Arguments
 
-    /**
-     * Draws a failure to allocate memory for saved tags: which allocation fails (the first to the fourth), and whether
-     * all later allocations fail too.
-     */
     static Arbitrary<Op.Alloc> failingAllocations() {
         return Combinators.combine(Arbitraries.of(1, 2, 3, 4), Arbitraries.of(true, false))
                 .as(Op.Alloc::new);
     }
 
-    /** Draws an address of any process that lies in a VMA and meets the condition. */
     static Optional<Arbitrary<Address>> addresses(Machine m, Predicate<Address> condition) {
         List<Address> matching = new ArrayList<>();
         m.mms().forEach((mm, space) -> space.vmas().keys().forEach(va -> matching.add(new Address(mm, va))));
@@ -192,7 +169,7 @@ final class MmArbitraries {
         return matching.isEmpty() ? Optional.empty() : Optional.of(Arbitraries.of(matching));
     }
 
-    /** Draws an integer uniformly. By default, jqwik would prefer small values. */
+    /** By default, jqwik would prefer small values. */
     static Arbitrary<Integer> uniformBetween(int min, int max) {
         return Arbitraries.integers().between(min, max).withDistribution(RandomDistribution.uniform());
     }
@@ -209,7 +186,6 @@ final class MmArbitraries {
         return m.mm(at.mm()).present(at.va()) != null;
     }
 
-    /** For each kind of operation and each reason but a missing object, one step that is rejected for it. */
     Arbitrary<List<Op>> oneOpPerRejection(Machine m) {
         return uniformBetween(0, Integer.MAX_VALUE).map(index -> {
             List<Op> chosen = new ArrayList<>();
@@ -233,13 +209,11 @@ final class MmArbitraries {
      * and then an operation in it. So a kind is not more likely just because it has many possible arguments.
      */
     private static final class WeightedOps {
-        /** Ordinary operations are drawn this many times as often as those that inject a failure. */
         private static final int SUCCESSES_PER_FAILURE = 5;
 
-        /** Caches {@link Preset#alphabet}, which is slow: all operations of a preset, with one list for each kind. */
+        /** Cached, because {@link Preset#alphabet} is slow. */
         private static final Map<Preset, List<List<Op>>> OPS_BY_PRESET = new ConcurrentHashMap<>();
 
-        /** Each pair is (weight, group). */
         private final List<Tuple2<Integer, List<Op>>> weightedGroups = new ArrayList<>();
 
         WeightedOps(Preset preset, Predicate<Op> allowed) {
@@ -263,13 +237,12 @@ final class MmArbitraries {
             return Weights.defaultWeight(Ops.kindOf(group.get(0)));
         }
 
-        /** Draws an operation that meets the condition. */
         Optional<Arbitrary<Op>> matching(Predicate<Op> condition) {
             Predicate<List<Op>> hasMatch = group -> group.stream().anyMatch(condition);
             if (weightedGroups.stream().map(Tuple2::get2).noneMatch(hasMatch)) {
                 return Optional.empty();
             }
-            // Draw groups until a group has a match. The filter may retry without limit, since such a group exists.
+            // The filter may retry without limit, since a matching group exists.
             Arbitrary<List<Op>> matchingGroups =
                     Arbitraries.frequency(weightedGroups).filter(/* maxMisses= */ Integer.MAX_VALUE, hasMatch);
             // The index is drawn before the number of matches is known. So draw a large number, and reduce it with %.

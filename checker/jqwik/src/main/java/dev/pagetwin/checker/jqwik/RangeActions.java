@@ -27,13 +27,9 @@ import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions of a random jqwik test that make a whole kernel call, such as munmap, on a range of pages. They test the
- * implementation's fast loops, which handle many PTEs at once. The specification makes the same {@link Bulk} call one
- * PTE at a time, and a {@link Twin} compares the two.
- *
- * <p>Each method that is named after a call returns an {@link Arbitrary}, jqwik's random generator, for the call's
- * arguments. {@code Machine m} is the specification's current state. {@code combine(a, b).as(f)} draws from {@code a}
- * and {@code b}, and passes the values to {@code f}.
+ * The actions that make a whole call, such as munmap, on a range of pages. They test the implementation's fast loops,
+ * which handle many PTEs at once. The specification makes the same {@link Bulk} call one PTE at a time, and a
+ * {@link Twin} compares the two.
  */
 final class RangeActions {
     private static final Arbitrary<Integer> LENGTHS = Arbitraries.of(1, 2, 3, 4, 6, 8, 12);
@@ -61,13 +57,12 @@ final class RangeActions {
         }
     }
 
-    /** @param asTransformer wraps a call in a transformer, which is jqwik's name for the code that an action runs */
     RangeActions(Bounds bounds, Function<Op, Transformer<Twin>> asTransformer) {
         this.bounds = bounds;
         this.asTransformer = asTransformer;
     }
 
-    /** Adds these actions. Their weights are relative to the weights in {@link MmActions#chains}. */
+    /** The weights are relative to those in {@link MmActions#chains}. */
     ActionChainArbitrary<Twin> addTo(ActionChainArbitrary<Twin> chains) {
         return chains.withAction(25, actionDrawing(this::mmap))
                 .withAction(40, actionDrawing(this::populate))
@@ -83,7 +78,7 @@ final class RangeActions {
                 .withAction(5, actionDrawing(this::exit));
     }
 
-    /** An action that draws a call for the current state, and makes it. jqwik does not shrink the call's arguments. */
+    /** jqwik does not shrink the call's arguments. */
     private Action.Dependent<Twin> actionDrawing(Function<Machine, Arbitrary<Op>> calls) {
         return twin -> calls.apply(twin.machine()).map(asTransformer).dontShrink();
     }
@@ -95,7 +90,6 @@ final class RangeActions {
                 .as((range, mte) -> new Mmap(range.mm(), range.va(), range.len(), Prot.RW, mte));
     }
 
-    /** Faults in a range that has a VMA but no PTEs, and stores a value in each page. */
     private Arbitrary<Op> populate(Machine m) {
         // The call takes consecutive frames, so shorten the range if it would run past the machine's last frame.
         return combine(ranges(m, at -> hasVma(m, at) && !hasPte(m, at)), frames(m), numbersBelow(bounds.data()))
@@ -106,8 +100,8 @@ final class RangeActions {
     }
 
     /**
-     * Sets the memory tags of present pages, as a heap allocator would. Each page is divided into objects: one, two, or
-     * one for each granule (the unit that has a tag).
+     * Sets the tags of present pages as a heap allocator would, with one or two objects in a page, or one for each
+     * granule.
      */
     private Arbitrary<Op> setTags(Machine m) {
         Arbitrary<Integer> objects = Arbitraries.of(1, Math.min(2, bounds.granules()), bounds.granules());
@@ -147,7 +141,6 @@ final class RangeActions {
         // "to" is drawn from the addresses and one extra value, which stands for no destination.
         return combine(ranges(m, at -> hasPte(m, at)), growth, numbersBelow(bounds.vas() + 1))
                 .as((range, extra, to) -> {
-                    // The new size is at least one page, and at most the whole address space.
                     int newSize = Math.clamp(range.len() + extra, 1, bounds.vas());
                     Va destination = to < bounds.vas() ? Va.of(to) : null;
                     return new Bulk.Mremap(range.mm(), range.va(), range.len(), newSize, destination);
@@ -170,8 +163,6 @@ final class RangeActions {
      * that a fast loop meets a PTE at which it must stop. A few ranges lie anywhere.
      */
     private Arbitrary<Range> ranges(Machine m, Predicate<Address> hasWork) {
-        // For each start address, list the longest ranges with their weights. One of them is drawn, and then cut to a
-        // random length.
         List<Tuple2<Integer, Range>> longestRanges = new ArrayList<>();
         for (MmId mm : bounds.mmIds()) {
             for (Va va : bounds.vaIds()) {
@@ -188,7 +179,6 @@ final class RangeActions {
         return combine(Arbitraries.frequency(longestRanges), LENGTHS).as(Range::cutTo);
     }
 
-    /** The number of pages at the start of a range that all match. */
     private static int leadingPages(Range range, Predicate<Address> condition) {
         int pages = 0;
         while (pages < range.len()
@@ -198,13 +188,11 @@ final class RangeActions {
         return pages;
     }
 
-    /** Draws a matching process, or any process if none matches. */
     private Arbitrary<MmId> processes(Predicate<MmId> wanted) {
         List<MmId> matching = bounds.mmIds().stream().filter(wanted).toList();
         return Arbitraries.of(matching.isEmpty() ? bounds.mmIds() : matching);
     }
 
-    /** Draws a free frame, or any frame if none is free. */
     private Arbitrary<Pfn> frames(Machine m) {
         List<Pfn> free = bounds.pfns().stream().filter(m::free).toList();
         return mostlyFirst(free.isEmpty() ? bounds.pfns() : free);
@@ -218,7 +206,6 @@ final class RangeActions {
         return numbersBelow(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
     }
 
-    /** Draws a number from 0 to {@code count - 1}. */
     private static Arbitrary<Integer> numbersBelow(int count) {
         return MmArbitraries.uniformBetween(0, count - 1);
     }

@@ -13,17 +13,13 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * Wraps a chain, jqwik's random sequence of test actions, so that jqwik can shrink it even if it has not run yet.
- *
- * <p>This is needed when the tests are started again after a failure. jqwik then tries the shrunk chain of that failure
- * first. It has saved only the seed and its shrinking steps, so it generates the original chain again and repeats those
- * steps, without running the test. But a chain draws its actions only while it runs, so this chain has no actions to
- * remove yet. This wrapper therefore runs the chain before it shrinks it.
+ * Lets jqwik shrink a chain that has not run yet. When tests are restarted after a failure, jqwik generates the
+ * original chain from its seed, and repeats the shrinking steps without running the test. But a chain draws its actions
+ * only while it runs, so this wrapper runs it first.
  */
 final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     private final Shrinkable<LockstepChain> chain;
 
-    /** Each chain object that {@link #value} has returned. {@link #shrink} checks whether any of them has run. */
     private final List<LockstepChain> returnedChains = new CopyOnWriteArrayList<>();
 
     RerunnableChain(Shrinkable<LockstepChain> chain) {
@@ -37,7 +33,6 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
         return value;
     }
 
-    /** Returns the shorter chains that jqwik should try. */
     @Override
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
         boolean hasRun = returnedChains.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
@@ -75,7 +70,6 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
         return candidates.stream();
     }
 
-    /** Runs the chain, and returns whether the implementation still disagrees with the specification. */
     private boolean runAndCheckForFailure() {
         try {
             Watchdog.watch(chain.value()::run);

@@ -14,16 +14,10 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /**
- * Executes the random search of {@code pagetwin check} as one jqwik test. The search is a list of runs, and a run is a
- * sequence of kernel steps in which an implementation is compared with the specification. pagetwin chooses and shrinks
- * these steps itself. jqwik supplies at most the random seed.
- *
- * @param allowed the steps that the user allows
- * @param maxSteps the number of steps after which a run is cut off
- * @param reports the directory to which a counterexample is written
+ * Executes the random search of {@code pagetwin check} as one jqwik test. pagetwin chooses and shrinks the steps
+ * itself, and jqwik supplies at most the seed.
  */
 record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
-    /** The name of the method that provides {@link #SEEDS}. */
     static final String SEEDS_PROVIDER = "anySeed";
 
     /** Any seed. jqwik must not shrink it, since each candidate would repeat the whole search. */
@@ -32,7 +26,6 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
     /**
      * Executes the runs in order, under a watchdog that detects an endless loop in the implementation.
      *
-     * @param test the test's name, for its progress line
      * @throws DivergenceError for the first run that fails
      */
     void execute(String test, List<PlannedRun> runs) {
@@ -52,7 +45,6 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
         });
     }
 
-    /** Executes one run, and counts its steps in the statistics. Throws a {@link DivergenceError} if the run fails. */
     private void executeRun(PlannedRun planned, ChainStatistics statistics) {
         RunObserver stepCounter = statistics.recordRunStart(/* word= */ "run", planned.design(), planned.preset());
         LiveRun run = new LiveRun(planned.boot(stepCounter))
@@ -60,7 +52,6 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
                 .limitedTo(Math.min(maxSteps, planned.maxSteps()));
         RandomSearch.FailingRun failed = planned.execute(run);
         if (failed != null) {
-            // Report the failure with the same error as for a chain of actions that jqwik has generated.
             ChainSetup setup = new ChainSetup(planned.design(), failed.preset(), planned.compare(), allowed, reports);
             throw new DivergenceError(setup, failed.ops(), failed.divergence(), /* actions= */ List.of());
         }

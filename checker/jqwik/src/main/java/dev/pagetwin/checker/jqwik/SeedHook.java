@@ -17,8 +17,7 @@ import org.apiguardian.api.API;
  * sets its number of tries. The values come from system properties ({@link TestOptions}), unless the {@code @Property}
  * annotation has its own.
  *
- * <p>The hook acts only on pagetwin's properties. Their parameter is either a chain (a random sequence of actions) or
- * the seed for pagetwin's own random search. jqwik loads this class as a service.
+ * <p>The hook acts only on pagetwin's properties. jqwik loads this class as a service.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class SeedHook implements AroundPropertyHook {

@@ -18,8 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Corrects two things in the way jqwik shrinks a failing chain, which is a random sequence of test actions. To shrink
- * it, jqwik runs the property on shorter chains, the <em>candidates</em>. Each run of the property is a <em>try</em>.
+ * Corrects two things in the way jqwik shrinks a failing chain.
  *
  * <ul>
  *   <li>Shrinking must not drift to another bug. jqwik tells failures apart only by the error's class and the line of
@@ -34,8 +33,8 @@ import org.opentest4j.TestAbortedException;
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
     /**
-     * The tries of each running property. The key is the property's instance of the test class. The entry is removed
-     * when the property ends, so a late try finds no entry. jqwik's own {@code Store} cannot detect a late try.
+     * Keyed by the property's instance of the test class. The entry is removed when the property ends, so a late try
+     * finds none. jqwik's own {@code Store} cannot detect a late try.
      */
     private static final Map<Object, Tries> RUNNING = Collections.synchronizedMap(new IdentityHashMap<>());
 
@@ -61,11 +60,9 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
         return tries.run(aTry, parameters);
     }
 
-    /** The tries of one property. */
     private static final class Tries {
         private final ChainStatistics statistics;
 
-        /** How the first failing try has failed. Null until a try fails. */
         private @Nullable TryFailure firstFailure;
 
         /** Whether a chain has failed, so that jqwik's shrinking thread may be running. */

@@ -22,7 +22,6 @@ public final class TestMethods {
     @Target(ElementType.METHOD)
     public @interface OwnChains {}
 
-    /** Whether a test class extends one of the contracts. */
     static boolean isContract(Class<?> test) {
         return LockstepContract.class.isAssignableFrom(test) || RunsLitmusTests.class.isAssignableFrom(test);
     }
@@ -38,7 +37,6 @@ public final class TestMethods {
                 .anyMatch(type -> TWIN_TYPE_NAME.matcher(type).find());
     }
 
-    /** Whether a parameter is the seed of a search by pagetwin's own engine. */
     static boolean takesSeed(Method test) {
         return Stream.of(test.getParameters()).anyMatch(TestMethods::isSeed);
     }

@@ -18,11 +18,7 @@ final class TestOptions {
         return number(SEED, Long.MIN_VALUE, Long.MAX_VALUE, "a whole number of 64 bits, such as a test has printed");
     }
 
-    /**
-     * The number of chains of a property.
-     *
-     * @throws BadInput if the value is no such number
-     */
+    /** @throws BadInput if the value is no such number */
     static Optional<Integer> tries() {
         return number(TRIES, 1, MAX_TRIES, "a number of chains from 1 to " + MAX_TRIES)
                 .map(Math::toIntExact);

@@ -35,21 +35,12 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 
 /**
- * Sets up a test from the user's settings ({@link LockstepChains}). The test compares a <em>design</em>, the
- * implementation under test, with the specification. It does so in one of two ways:
- *
- * <ul>
- *   <li>jqwik generates <em>chains</em>, which are random sequences of actions: see {@link #generator}.
- *   <li>pagetwin's own search chooses the steps: see {@link #searchSchedule} and {@link #searchExecutor}.
- * </ul>
- *
- * <p>Either way, the test runs in <em>presets</em>. A preset is a named machine size with a set of operations. This
- * class also tells the {@link ChainStatistics} what the test must cover, and what it leaves untested.
+ * Sets up a test from the user's {@link LockstepChains}, and tells the {@link ChainStatistics} what it must cover and
+ * what it leaves untested.
  */
 record TestSetup(LockstepChains settings) {
     /**
      * The percentage of chains that run on a wide machine, if the preset and {@link #allowsCallsOnRanges} permit that.
-     * A wide machine is enlarged, to have room for calls on whole ranges of pages.
      */
     private static final int PERCENT_WIDE = 40;
 
@@ -67,12 +58,7 @@ record TestSetup(LockstepChains settings) {
     private static final int BUSY_LOCK_WEIGHT = 16;
     private static final int EACH_REJECTION_WEIGHT = 4;
 
-    /**
-     * Returns a generator of chains.
-     *
-     * @param genSize jqwik's hint for the size of generated values
-     * @throws BadInput if the user's restrictions leave no operation
-     */
+    /** @throws BadInput if the user's restrictions leave no operation */
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.leavesCoverageToSearch) {
@@ -93,10 +79,7 @@ record TestSetup(LockstepChains settings) {
         return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
     }
 
-    /**
-     * Plans the runs of pagetwin's own search. Unless the user has named presets, the search also replays the steps
-     * that expose pagetwin's seeded (deliberately kept) bugs.
-     */
+    /** Unless the user has named presets, the search also replays the counterexamples of the seeded bugs. */
     RunSchedule searchSchedule() {
         return new RunSchedule(
                 settings.design,
@@ -105,18 +88,15 @@ record TestSetup(LockstepChains settings) {
                 hasNamedPresets() ? List.of() : SeededBugRun.committed());
     }
 
-    /** Returns the executor for pagetwin's own search, which obeys the same restrictions as the chains. */
     SearchRunExecutor searchExecutor() {
         prepareStatistics();
         return new SearchRunExecutor(settings.allowed, settings.maxSteps, settings.reports);
     }
 
-    /** Whether the user has named presets, instead of taking the default presets. */
     private boolean hasNamedPresets() {
         return !settings.requestedPresets.equals(Presets.forRandomTests());
     }
 
-    /** Records in the property's statistics what the test must cover, and what it leaves out. */
     private ChainStatistics prepareStatistics() {
         if (Ops.KINDS.stream().noneMatch(settings::allowsAnyStepOf)) {
             throw new BadInput("the restrictions allow no operation");
@@ -140,7 +120,6 @@ record TestSetup(LockstepChains settings) {
         return statistics;
     }
 
-    /** Notes which presets the design cannot run in, and which presets were adapted to the design. */
     private void notePresetsOfDesign(ChainStatistics statistics) {
         for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
             // It is normal that a built-in design cannot run in some default presets, so that is only a detail line.
@@ -154,7 +133,6 @@ record TestSetup(LockstepChains settings) {
         DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addDetailLine);
     }
 
-    /** Requires a run in each preset that the test has named, and a step of each operation that the test allows. */
     private void requireFullCoverage(CoverageRequirements requirements) {
         List<Preset> namedPresets = hasNamedPresets() ? settings.presets : List.of();
         List<OpKind> allowedKinds =
@@ -171,7 +149,7 @@ record TestSetup(LockstepChains settings) {
         private final int genSize;
         private final RandomGenerator<Preset> presets;
 
-        /** Caches the generators of single steps. All variants of a preset use the same. */
+        /** All variants of a preset share one generator of single steps. */
         private final Map<Preset, MmArbitraries> stepsByPreset = new ConcurrentHashMap<>();
 
         ChainGenerator(ChainStatistics statistics, int genSize) {
@@ -220,14 +198,12 @@ record TestSetup(LockstepChains settings) {
             return chainsOn(variant, isWide, actionsFor(variant.withBounds(ofSteps), variant), opening.ops());
         }
 
-        /** The actions for the preset's operations, on a machine of the variant's size. */
         private MmActions actionsFor(Preset preset, Preset variant) {
             MmArbitraries steps =
                     stepsByPreset.computeIfAbsent(preset, _ -> new MmArbitraries(preset, settings.allowed));
             return new MmActions(preset.withBounds(variant.bounds()), steps, settings.allowed, settings.maxSteps);
         }
 
-        /** Chains of the standard actions, the optional actions that apply, and the user's actions. */
         private Arbitrary<LockstepChain> chainsOn(Preset variant, boolean isWide, MmActions actions, List<Op> opening) {
             RunsOfChain runs = new RunsOfChain(variant, statistics);
             ActionChainArbitrary<Twin> chains = actions.chains(() -> {
@@ -270,7 +246,6 @@ record TestSetup(LockstepChains settings) {
             this.statistics = statistics;
         }
 
-        /** Returns a new {@link Twin}, which holds the specification and the design in their initial states. */
         Twin start() {
             boolean isFirstRun = startedRuns.incrementAndGet() == 1;
             RunObserver stepCounter =

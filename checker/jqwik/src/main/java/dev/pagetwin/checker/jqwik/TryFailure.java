@@ -8,14 +8,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes how a try, one execution of a jqwik property, has failed. The property runs a <em>chain</em>, which is a
- * random sequence of actions. While jqwik shrinks a failing chain, {@link ShrinkingHook} accepts a shorter chain only
- * if it fails with an equal {@code TryFailure}.
+ * How a try has failed. {@link ShrinkingHook} accepts a shorter chain only if it fails with an equal
+ * {@code TryFailure}.
  */
 sealed interface TryFailure {
     /**
-     * The implementation and the specification disagree.
-     *
      * @param identity the kind of disagreement, the first broken invariant, and for a crash the exception's type
      * @param inCleanup whether the disagreement shows only in the cleanup, which frees every page at the end of a
      *     chain. Suppose that a munmap leaks memory. If jqwik removes the munmap, the cleanup frees the page and shows
@@ -27,25 +24,21 @@ sealed interface TryFailure {
      * An invariant that the user has added to the chain is broken.
      *
      * @param number identifies the invariant by the order in which it was added. Its label cannot, as it is optional
-     * @param error what the invariant has thrown
      */
     record BrokenInvariant(int number, TryFailure error) implements TryFailure {}
 
     /**
      * Other code, such as a user's action, has thrown an exception.
      *
-     * @param type the name of the exception's class
      * @param place the top of its stack trace, down to the first frame of jqwik or of the chain, each as "class:line"
      */
     record Threw(String type, List<String> place) implements TryFailure {}
 
-    /** The property has returned false. */
     record ReturnedFalse() implements TryFailure {}
 
     /**
-     * Returns the failure of a try. If a parameter of the property is a chain that has failed, the chain's own record
-     * of the failure is used. That is more reliable than {@code thrown}, because an assertion library may have replaced
-     * the chain's error and kept only its text.
+     * Prefers a failed chain's own record to {@code thrown}, because an assertion library may have replaced the chain's
+     * error and kept only its text.
      *
      * @param thrown what the property has thrown, or null if it has returned false
      */
@@ -59,7 +52,6 @@ sealed interface TryFailure {
         return thrown == null ? new ReturnedFalse() : of(thrown);
     }
 
-    /** Describes an error by the {@link DivergenceError} among its causes, or else by its innermost cause. */
     static TryFailure of(Throwable thrown) {
         Throwable innermost = thrown;
         // The set ends the loop if the causes form a cycle.

@@ -18,18 +18,14 @@ import org.apiguardian.api.API;
 
 /**
  * Fails the build if the user has written a test that never runs, such as a private {@code @Property} or a
- * counterexample file in the wrong directory. The hook collects the test classes that use pagetwin. It checks them only
- * after all tests have ended, so that its error hides no test's result. jqwik loads this class as a service.
+ * counterexample file in the wrong directory. Checks only after all tests have ended, so that its error hides no test's
+ * result. jqwik loads this class as a service.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
-    /** The test classes that have run and that use pagetwin. */
     private final Set<Class<?>> tests = new LinkedHashSet<>();
 
-    /**
-     * An instance of each contract that has run. A contract is a test class that inherits pagetwin's ready-made tests,
-     * which run the files in a directory. The instance is kept to ask it for that directory.
-     */
+    /** An instance of each contract that has run, kept to ask it for its directory. */
     private final Map<Class<?>, Object> contracts = new LinkedHashMap<>();
 
     @Override

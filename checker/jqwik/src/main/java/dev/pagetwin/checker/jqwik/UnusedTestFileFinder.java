@@ -22,13 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Finds the test files of a user's project that no test runs, for example because they are in the wrong directory or
- * have a mistyped suffix. {@link UnrunHook} reports them. Test files are counterexamples ({@code .cex}), hand-written
- * steps ({@code .steps}), and short lists of system calls ({@code .litmus}).
- *
- * <p>Such files are run by contracts: test classes that extend {@link LockstepContract} or implement
- * {@link RunsLitmusTests}. This class asks each contract of the project for its directory, and looks for files that
- * none of these directories covers.
+ * Finds the {@code .cex}, {@code .steps} and {@code .litmus} files of a user's project that no contract runs, for
+ * example because they are in the wrong directory or have a mistyped suffix.
  */
 final class UnusedTestFileFinder {
     /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
@@ -37,7 +32,6 @@ final class UnusedTestFileFinder {
     /** The property of {@code mvn -Dtest=...}. */
     private static final String MAVEN_FILTER = "test";
 
-    /** A directory whose files a contract runs, if they have one of the suffixes. */
     private record ContractDirectory(Path path, List<String> suffixes) {
         boolean runs(Path file) {
             return absolute(file).startsWith(absolute(path)) && CexFiles.hasSuffix(file, suffixes);
@@ -47,8 +41,6 @@ final class UnusedTestFileFinder {
     private UnusedTestFileFinder() {}
 
     /**
-     * One line for each kind of file that nothing runs.
-     *
      * @param test a test class of the project. The other test classes are in the same directory or jar
      * @param ranHere the test instances that have run in this JVM
      */
@@ -77,8 +69,8 @@ final class UnusedTestFileFinder {
     }
 
     /**
-     * Returns a message for each kind of file that no contract runs. The candidates are the files below {@code src}
-     * that have one of pagetwin's suffixes, and all files in the default directories and in the contracts' directories.
+     * The candidates are the files below {@code src} that have one of pagetwin's suffixes, and all files in the default
+     * directories and in the contracts' directories.
      */
     private static List<String> findUnrunFiles(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
@@ -101,7 +93,6 @@ final class UnusedTestFileFinder {
         return problems;
     }
 
-    /** Says what the user must do so that a test runs the file. */
     private static String advice(Path file) {
         if (CexFiles.hasSuffix(file, LockstepContract.SUFFIXES)) {
             return "such a file needs a class whose name ends in Test and that extends LockstepContract, "
@@ -145,7 +136,6 @@ final class UnusedTestFileFinder {
                 && !type.isAnnotationPresent(Disabled.class);
     }
 
-    /** The directory or jar from which a class was loaded. */
     private static URI rootOf(Class<?> type) {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL location = source == null ? null : source.getLocation();

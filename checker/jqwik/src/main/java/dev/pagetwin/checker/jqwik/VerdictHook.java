@@ -14,8 +14,8 @@ import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 
 /**
- * Prints pagetwin's PASS line for a jqwik property that has run chains (random sequences of actions) or pagetwin's own
- * search, and has passed. The hook also hides two kinds of jqwik's own output:
+ * Prints pagetwin's PASS line for a property that has run chains or pagetwin's own search. The hook also hides two
+ * kinds of jqwik's own output:
  *
  * <ul>
  *   <li>the long tables of statistics, unless the test asks for them;
@@ -38,21 +38,18 @@ public final class VerdictHook implements AroundPropertyHook {
             output.report(result);
             return result;
         } finally {
-            // End the test's line on the console, unless a PASS has ended it.
             ConsoleStatusLine.endWithoutPass();
         }
     }
 
-    /** Prints pagetwin's output for one property, and decides what to hide of jqwik's output. */
     private static final class PropertyOutput {
         private final PropertyLifecycleContext context;
         private final ChainStatistics statistics;
         private final boolean wantsTables;
 
-        /** Whether the test has parameters besides a chain or a seed. Only jqwik's report shows their values. */
+        /** Only jqwik's report shows the values of parameters besides a chain or a seed. */
         private final boolean hasOtherParameters;
 
-        /** Whether pagetwin tells the user the property's result, so that jqwik need not. */
         private volatile boolean pagetwinShowsResult;
 
         PropertyOutput(PropertyLifecycleContext context, ChainStatistics statistics) {
@@ -93,7 +90,6 @@ public final class VerdictHook implements AroundPropertyHook {
         }
     }
 
-    /** Whether the property or its class asks for jqwik's tables of statistics. */
     private static boolean hasStatisticsReport(PropertyLifecycleContext context) {
         return !context.findRepeatableAnnotations(StatisticsReport.class).isEmpty()
                 || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
@@ -103,13 +99,11 @@ public final class VerdictHook implements AroundPropertyHook {
         return result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure;
     }
 
-    /** The start of the PASS line, for the case that {@link SeedHook} has not printed it already. */
     private static String nameAndSeed(PropertyLifecycleContext context, PropertyExecutionResult result) {
         boolean usesSeed = context.targetMethod().getParameterCount() > 0;
         return context.label() + (usesSeed ? ", seed " + result.seed().orElse("unknown") : "");
     }
 
-    /** Whether the test has no parameter, or only a chain, or only the seed for pagetwin's own search. */
     private static boolean takesAtMostAChainOrSeed(Method test) {
         Parameter[] parameters = test.getParameters();
         if (parameters.length != 1) {
@@ -118,11 +112,6 @@ public final class VerdictHook implements AroundPropertyHook {
         return parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]);
     }
 
-    /**
-     * Whether the test is one of pagetwin's ready-made tests that print their own result. These are the test of
-     * {@link RunsLitmusTests}, the {@code @Example} methods of {@link LockstepContract}, and a property with
-     * {@link TestMethods.OwnChains}.
-     */
     private static boolean printsOwnVerdict(Method test) {
         if (test.isAnnotationPresent(TestMethods.OwnChains.class)) {
             return true;

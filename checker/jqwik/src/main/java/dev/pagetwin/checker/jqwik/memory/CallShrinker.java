@@ -176,7 +176,6 @@ final class CallShrinker {
         return changed;
     }
 
-    /** Keeps the calls as the best so far if they have the same problem. */
     private boolean stillFails(List<MemoryCall> calls) {
         Mismatch failure = replay(state -> state.run(calls));
         if (failure == null && best.problem.equals(SideBySide.LEAK_PROBLEM)) {
@@ -199,7 +198,6 @@ final class CallShrinker {
         return failure != null;
     }
 
-    /** The failure of a new instance, if that has the same problem. */
     private @Nullable Mismatch replay(Consumer<SideBySide> work) {
         if (hasHung) {
             return null;

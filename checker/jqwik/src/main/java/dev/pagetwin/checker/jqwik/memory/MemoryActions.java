@@ -32,7 +32,6 @@ final class MemoryActions {
     /** Chains do not try to fill a RAM of more pages. */
     private static final int SMALL_RAM = 256;
 
-    /** @param weight how often it is drawn */
     private record Kind(int weight, Function<MemoryActions, List<MemoryCall>> draw, Feature... needs) {
         boolean suits(SideBySide state) {
             return List.of(needs).stream().allMatch(state::has);
@@ -181,7 +180,6 @@ final class MemoryActions {
         return new Range(pid, first, length);
     }
 
-    /** A range within the limits, sometimes at their upper end. */
     private Range anyRange() {
         int page = rarely() ? limits.pages() - 1 - random.nextInt(window) : random.nextInt(window);
         int first = page - page % oneOf(1, block);

@@ -41,7 +41,6 @@ record MemoryCall(String name, List<Object> arguments) {
         }
     }
 
-    /** What an argument stands for. */
     enum Role {
         PID,
         PAGE,
@@ -54,7 +53,7 @@ record MemoryCall(String name, List<Object> arguments) {
         return new MemoryCall(name, List.of(arguments));
     }
 
-    /** Returns the outcome: a number, {@link #DONE}, or the reason of a refusal. Other exceptions pass through. */
+    /** Returns a number, {@link #DONE}, or the reason of a refusal. Other exceptions pass through. */
     Object runOn(Memory memory) {
         Object[] values = new Object[arguments.size()];
         for (int i = 0; i < values.length; i++) {

@@ -52,7 +52,6 @@ final class MemoryReport implements AroundPropertyHook {
         return error;
     }
 
-    /** Counts a chain that has passed. */
     static void count(SideBySide chain) {
         tally().add(chain);
     }
