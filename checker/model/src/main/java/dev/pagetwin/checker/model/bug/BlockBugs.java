@@ -14,17 +14,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * Deliberate bugs, which the checker must find, in the selection and reference counting of tag storage blocks.
- *
- * <p>A <i>block</i> is memory that holds the tags of several pages. While none of those pages is tagged, the block may
- * hold data instead. So a page must <i>reserve</i> its block before it uses tags. The block counts such pages as its
- * {@code users}. A <i>region</i> is a range of pages together with their blocks.
- *
- * <p>The arguments of {@code tagStorageBug} are the bug's id, the name of the small machine on which a search finds it,
- * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The last call of
- * each entry supplies the faulty code, in which {@code k} is the state of the kernel. See {@link BugBuilder}.
- */
+/** Bugs in the selection and reference counting of tag storage blocks. */
 final class BlockBugs {
     private BlockBugs() {}
 
@@ -69,20 +59,16 @@ final class BlockBugs {
 
                         @Override
                         protected void removeUsers(@PfnNo int block, int removedUsers) {
-                            // Remove one user, if there is any.
                             super.removeUsers(block, Math.min(users(block), 1));
                         }
                     }),
-            // Freeing the last tagged page does not release its tag storage block.
             tagStorageBug("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void removeUsers(@PfnNo int block, int removedUsers) {
-                            // Always leave at least one user.
                             super.removeUsers(block, Math.min(removedUsers, users(block) - 1));
                         }
                     }),
-            // A tag storage block does not count its second page.
             tagStorageBug("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -92,7 +78,6 @@ final class BlockBugs {
                             }
                         }
                     }),
-            // Only a folio's head page is marked as having tag storage.
             tagStorageBug("tagstorage-marks-head-only", "tiny-storage-large", "TagStorageCoversFolio")
                     .withOrigin("derived from " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -111,7 +96,6 @@ final class BlockBugs {
                         }
                     }));
 
-    /** The implementation, with another computation of the tag storage blocks that a range of pages needs. */
     private static Reference withBlockRange(Function<TagRegion, BlockRange> range) {
         return Reference.MTE.with(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames, range));
     }

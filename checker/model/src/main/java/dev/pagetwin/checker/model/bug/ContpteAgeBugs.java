@@ -8,23 +8,13 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Deliberate bugs, which the checker must find, in the young and dirty bits of contpte blocks.
- *
- * <p>A contpte block is an aligned run of PTEs with arm64's contiguous bit, PTE_CONT. To <i>unfold</i> the block is to
- * clear that bit. Hardware may set young (the access flag) or dirty in any PTE of the block, so the kernel must gather
- * these bits from all of them. A <i>word</i> is one raw PTE, without the gathered bits. To <i>age</i> a PTE is to clear
- * its young bit. Reclaim does that in {@code folio_referenced}, so the ids of those bugs begin with "reference".
- *
- * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
- * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
- * follows, as a subclass of the page tables of the implementation's kernel {@code k}. A PTE is addressed by its
- * process, {@code mm}, and its virtual page number, {@code va}. See {@link BugBuilder}.
+ * Bugs in the young and dirty bits of contpte blocks. Hardware may set either in any PTE of a block, so the kernel must
+ * gather them from all. Reclaim ages PTEs in {@code folio_referenced}, so those ids begin with "reference".
  */
 final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // MADV_COLD clears the dirty bit of a contpte block.
             contpteBug("cold-clears-dirty", "contpte+aging", AGREEMENT)
                     .withOrigin("review of " + PatchSubjects.LAZYFREE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -55,7 +45,6 @@ final class ContpteAgeBugs {
                             return va + 1;
                         }
                     }),
-            // A contpte unfold loses an access flag.
             contpteBug("convert-forgets-young", "contpte+mprotect", "FolioPtesAgeTogether")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -71,7 +60,6 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long withFlagsOfBlock(int mm, int va, long word) {
-                            // Keep the young bit of the block only if this PTE itself is young.
                             long pte = super.withFlagsOfBlock(mm, va, word);
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
@@ -81,12 +69,10 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
-                            // Age only the first PTE of the block.
                             int first = blockStart(va);
                             write(mm, first, PteCodec.mkOld(readRaw(mm, first)));
                         }
                     }),
-            // Aging a contpte block leaves it young in the TLB.
             contpteBug("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -9,17 +9,8 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Deliberate bugs, which the checker must find, in folding and unfolding contpte blocks. A contpte block is an aligned
- * run of PTEs with arm64's contiguous bit, PTE_CONT. Folding sets that bit, and unfolding clears it.
- *
- * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
- * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
- * follows, mostly as a subclass of the page tables of the implementation's kernel {@code k}. An override that is empty
- * skips an action, and one that returns true skips a check. A <i>word</i> is a raw PTE, as it is stored. See
- * {@link BugBuilder}.
- *
- * <p>{@link ContpteAgeBugs} and {@link ContpteRaceBugs} have more bugs. Bugs in kernel page tables, in hugetlb and in
- * redundant fold attempts are left out, because the model cannot detect them.
+ * Bugs in folding and unfolding contpte blocks. Bugs in kernel page tables, in hugetlb and in redundant fold attempts
+ * are left out, because the model cannot detect them.
  */
 final class ContpteBugs {
     private ContpteBugs() {}
@@ -63,7 +54,6 @@ final class ContpteBugs {
                             return super.matches(wordWithExpectedType, expected);
                         }
                     }),
-            // PROT_NONE PTEs are folded into a contpte block.
             contpteBug("fold-accepts-prot-none", "contpte+mprotect", AGREEMENT)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -103,7 +93,6 @@ final class ContpteBugs {
                             reportFlush(mm, first, /* count= */ ptesPerContBlock(), /* devices= */ false);
                         }
                     }),
-            // A contpte unfold zeroes the tags of its pages.
             contpteBug("convert-zeroes-tags", "tiny-large", "NoLostTags")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -127,7 +116,6 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long withoutCopiedCont(long pte) {
-                            // This should strip PTE_CONT from a PTE that is about to be written.
                             return pte;
                         }
                     }),
@@ -144,7 +132,6 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldLastBlock(int mm, int va, int count) {}
                     }),
-            // A range at least as long as a contpte block is assumed to cover whole blocks.
             contpteBug("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -170,7 +157,6 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
-            // A writable, dirty PTE keeps PTE_RDONLY.
             contpteBug("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -191,7 +177,7 @@ final class ContpteBugs {
                     .withOrigin("v1 and v2 of " + PatchSubjects.CONTPTE)
                     .inDesign(ContpteDesign.V2));
 
-    /** Sets PTE_RDONLY. The PTE is then clean for hardware, and keeps only its software dirty bit. */
+    /** Makes the PTE clean for hardware. It keeps only its software dirty bit. */
     private static long withRdonlySet(long pte) {
         return PteCodec.softwareOnly(pte);
     }

@@ -7,28 +7,11 @@ import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
-/**
- * Contpte bugs that need a second CPU, mostly to race with the kernel, or a certain kind of CPU. A contpte
- * <i>block</i> is a run of PTEs with arm64's contiguous bit. To <i>unfold</i> a block is to clear that bit.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacingPageTables} swaps the implementation's page tables for a faulty subclass. {@code k} is the state
- * of the kernel.
- *
- * @see BugBuilder
- */
+/** Contpte bugs that need a second CPU, mostly to race with the kernel, or a certain kind of CPU. */
 final class ContpteRaceBugs {
     private ContpteRaceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // ptep_get() misses a dirty bit in another PTE of the block.
             contpteBug("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -61,7 +44,6 @@ final class ContpteRaceBugs {
                                 long pte = readRaw(mm, i);
                                 write(mm, i, wrprotected(pte));
                             }
-                            // Report the TLB flush to the checker.
                             reportFlush(mm, va, count);
                         }
                     }),
@@ -74,7 +56,6 @@ final class ContpteRaceBugs {
                             return super.isOfSameBlock(PteCodec.withPfnOf(neighbour, expected), expected);
                         }
                     }),
-            // An unfold flushes only the TLB of its own CPU.
             contpteBug("convert-flushes-locally", "contpte+zap", "BreakBeforeMake")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -21,28 +21,11 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Bugs in fork, COW, zap and reclaim: wrong counts, missing rechecks and wrong page ownership.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in fork, COW, zap and reclaim. */
 final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A tag store always writes the first granule.
             mteBug("access", "stg-writes-first-granule", "medium", "ContentChangesAsRequested")
                     .replacing(Stg.class, k -> new Stg(k) {
                         @Override
@@ -50,13 +33,11 @@ final class CoreBugs {
                             return super.stg(mm, va, /* granule= */ 0, tag);
                         }
                     }),
-            // swapoff leaves a slot in the swap slot cache.
             mteBug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
                     .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected void drainSlotCache() {}
                     }),
-            // fork copies a swap entry without raising the swap count.
             mteBug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
@@ -67,11 +48,9 @@ final class CoreBugs {
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copySwap(int mm, int child, int va, long pte) {
-                            // Clear the exclusive bit in the parent's entry, and write nothing to the child.
                             setParentPte(mm, va, PteCodec.swapShared(pte));
                         }
                     }),
-            // fork copies the PTEs of a VM_WIPEONFORK VMA.
             mteBug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT)
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
@@ -80,7 +59,6 @@ final class CoreBugs {
                             return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                         }
                     }),
-            // fork shares a page without write-protecting it.
             mteBug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
@@ -88,7 +66,6 @@ final class CoreBugs {
                             return pte;
                         }
                     }),
-            // A write fault reuses a page that another process maps.
             mteBug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
@@ -96,7 +73,6 @@ final class CoreBugs {
                             return true;
                         }
                     }),
-            // A COW fault copies tags but not data.
             mteBugInResults("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData")
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
@@ -104,7 +80,6 @@ final class CoreBugs {
                             copyTags(to, from, tagged);
                         }
                     }),
-            // mprotect makes a COW-shared page writable.
             mteBugInResults("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -112,7 +87,6 @@ final class CoreBugs {
                             return true;
                         }
                     }),
-            // A COW fault leaks a reference on the original page.
             mteBug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences")
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
@@ -140,13 +114,11 @@ final class CoreBugs {
                             k.release.put(from);
                         }
                     }),
-            // Zap clears a PTE without dropping the mapcount.
             mteBug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
                     .replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void removeRmap(int pfn) {}
                     }),
-            // Zap clears a swap entry without freeing its slot.
             mteBug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced")
                     .replacing(Zap.class, k -> new Zap(k) {
                         @Override
@@ -186,7 +158,6 @@ final class CoreBugs {
                             return rejection == Rejection.CACHED ? null : rejection;
                         }
                     }),
-            // Reclaim frees a page that has an extra reference.
             mteBug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -195,7 +166,6 @@ final class CoreBugs {
                             return false;
                         }
                     }),
-            // Reclaim frees a dirty page without writing it to swap.
             mteBug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -203,7 +173,6 @@ final class CoreBugs {
                             return false;
                         }
                     }),
-            // Reclaim loses the dirty bit when it unmaps a page.
             mteBug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override

@@ -8,28 +8,11 @@ import dev.pagetwin.impl.path.large.Pmd;
 import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
-/**
- * Bugs in PMD-mapped THPs.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in PMD-mapped THPs. */
 final class HugeBugs {
     private HugeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A PMD split loses the tags of the tail pages.
             mteBug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -41,7 +24,6 @@ final class HugeBugs {
                             return pte;
                         }
                     }),
-            // A PMD split takes no references for the additional PTEs.
             mteBug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -59,7 +41,6 @@ final class HugeBugs {
                             return k.frames.refcount(pfn) == 1 + swapCacheReferences;
                         }
                     }),
-            // A THP fault initialises only the head page's tags.
             mteBug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -70,7 +51,6 @@ final class HugeBugs {
                             }
                         }
                     }),
-            // mprotect(PROT_MTE) of a THP does not initialise its tags.
             mteBug("large", "pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
                     .withOrigin("synthetic, based on commit adfb6609c680")
                     .replacing(Pmd.class, k -> new Pmd(k) {
@@ -80,7 +60,6 @@ final class HugeBugs {
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
-            // A partial munmap of a THP does not split the PMD.
             mteBug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -97,7 +76,6 @@ final class HugeBugs {
                             }
                         }
                     }),
-            // fork shares a THP without clearing PageAnonExclusive.
             mteBug("large", "pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -125,7 +103,6 @@ final class HugeBugs {
                             k.mms.setPmdMapped(mm, from, true);
                         }
                     }),
-            // mremap splits a PMD mapping that it could move whole.
             mteBug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override

@@ -6,28 +6,10 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 import dev.pagetwin.impl.path.fork.Ksm;
 import java.util.List;
 
-/**
- * Bugs in KSM page merging.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
- */
 final class KsmBugs {
     private KsmBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // KSM merges pages with different tags.
             mteBug("fork", "ksm-compares-data-only", "swap+ksm", "ProgramReadsItsTags")
                     .withOrigin("prevented by commit 4d1a8a2dc0f4")
                     .replacing(Ksm.class, k -> new Ksm(k) {
@@ -47,7 +29,6 @@ final class KsmBugs {
                             return k.frames.data(pfn) == 0;
                         }
                     }),
-            // KSM merges writable pages.
             mteBug("fork", "ksm-merges-writable-page", "swap+ksm", "WritablePageHasOneOwner")
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
@@ -56,7 +37,6 @@ final class KsmBugs {
                             return true;
                         }
                     }),
-            // KSM ignores an extra reference when it write-protects a page.
             mteBug("fork", "ksm-protect-ignores-references", "swap+ksm", AGREEMENT)
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
@@ -64,7 +44,6 @@ final class KsmBugs {
                             return false;
                         }
                     }),
-            // KSM maps a merged page without taking a reference.
             mteBug("fork", "ksm-forgets-reference", "swap+ksm", "RefcountMatchesReferences")
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override

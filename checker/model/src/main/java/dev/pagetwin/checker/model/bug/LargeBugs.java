@@ -15,29 +15,11 @@ import dev.pagetwin.impl.path.swap.FreeSwap;
 import dev.pagetwin.impl.path.vma.Zap;
 import java.util.List;
 
-/**
- * Bugs in large folios. Most of them skip some pages in work that must be done for each page.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in large folios. Most skip some pages in work that must be done for each page. */
 final class LargeBugs {
     private LargeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // The tag save of a large folio stops at its first untagged page.
             mteBug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
@@ -132,7 +114,6 @@ final class LargeBugs {
                             }
                         }
                     }),
-            // A large folio is split despite an extra reference.
             mteBug("large", "split-ignores-references", "swap+split", AGREEMENT)
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
@@ -140,7 +121,6 @@ final class LargeBugs {
                             return false;
                         }
                     }),
-            // Large folio migration copies only the first page's tags.
             mteBug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -151,7 +131,6 @@ final class LargeBugs {
                             }
                         }
                     }),
-            // khugepaged copies data but not tags.
             mteBugInResults("large", "collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
                     .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
@@ -166,13 +145,11 @@ final class LargeBugs {
                             k.frames.setTagged(to);
                         }
                     }),
-            // An aborted khugepaged collapse leaves pages locked.
             mteBug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
                     .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void unlockSourcesAfterAbort(int mm, int first, int last) {}
                     }),
-            // A write fault reuses a large folio that the child still maps.
             mteBug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
                     .replacing(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
@@ -180,12 +157,10 @@ final class LargeBugs {
                             return false;
                         }
                     }),
-            // Large folio swap-in restores only the first page's tags.
             mteBug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restoreTags(int slot, int head) {
-                            // Call the architecture's hook for the head page only, instead of for each page.
                             k.arch.swapRestore(slot, head);
                         }
                     }),

@@ -18,23 +18,7 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Bugs in {@code MADV_FREE}, {@code MADV_WILLNEED}, {@code MADV_SOFT_OFFLINE} and mlock.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in {@code MADV_FREE}, {@code MADV_WILLNEED}, {@code MADV_SOFT_OFFLINE} and mlock. */
 final class MadviseBugs {
     private MadviseBugs() {}
 
@@ -45,13 +29,11 @@ final class MadviseBugs {
                         @Override
                         protected void dirty(int mm, int va) {}
                     }),
-            // A write through get_user_pages() leaves a lazyfree folio clean.
             mteBug("access", "gup-write-leaves-folio-clean", "fork+madv-free", "OnlyLazyFreeIsDiscardable")
                     .replacing(GupWrite.class, k -> new GupWrite(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
-            // A fault that dirties a read-only PTE also makes it writable.
             mteBug("access", "dirty-pte-makes-writable", "swap+madv-free", AGREEMENT)
                     .replacing(DirtyPte.class, k -> new DirtyPte(k) {
                         @Override
@@ -60,7 +42,6 @@ final class MadviseBugs {
                                     PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
                         }
                     }),
-            // fork copies a batch of PTEs at once, and gives them all the dirty bit of the first PTE.
             mteBug("large", "batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT)
                     .replacing(Batch.class, k -> new Batch(k) {
                         @Override
@@ -77,7 +58,6 @@ final class MadviseBugs {
                             return false;
                         }
                     }),
-            // Reclaim discards an MADV_FREE page that has an extra reference.
             mteBug("swap", "discard-ignores-references", "swap+fork+madv-free", AGREEMENT)
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -85,7 +65,6 @@ final class MadviseBugs {
                             return false;
                         }
                     }),
-            // MADV_FREE of a swapped-out page leaks its slot.
             mteBug("swap", "madv-free-leaks-slot", "swap+fork+madv-free", "SwapCountMatchesEntries")
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -102,7 +81,6 @@ final class MadviseBugs {
                             return isCleanAndUncached || super.mappedOnce(pfn);
                         }
                     }),
-            // MADV_FREE skips a page that is in the swap cache.
             mteBug("swap", "madv-free-skips-swap-cache", "swap+fork+madv-free", "MadvFreeMarksOwnFolio")
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -111,7 +89,6 @@ final class MadviseBugs {
                             return !k.frames.inSwapCache(pfn) && super.mappedOnce(pfn);
                         }
                     }),
-            // MADV_WILLNEED frees the saved tags of the page that it reads.
             mteBug("swap", "willneed-frees-saved-tags", "swap+fork", "NoLostTags")
                     .replacing(Willneed.class, k -> new Willneed(k) {
                         @Override
@@ -120,13 +97,11 @@ final class MadviseBugs {
                             k.arch.swapInvalidatePage(slot);
                         }
                     }),
-            // A soft-offlined page returns to the allocator.
             mteBug("migrate", "offline-frees-page", "swap+migration", AGREEMENT)
                     .replacing(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
                         protected void retireFreeFrame(int pfn) {}
                     }),
-            // Soft offline finishes with a migration entry still in place.
             mteBug("migrate", "offline-forgets-migration-entries", "swap+migration", "MigrationEntryPageIsLocked")
                     .replacing(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
@@ -134,7 +109,6 @@ final class MadviseBugs {
                             return false;
                         }
                     }),
-            // Reclaim unmaps an mlocked page.
             mteBug("swap", "unmap-ignores-mlock", "swap+fork+mlock", "MlockedPageStays")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override

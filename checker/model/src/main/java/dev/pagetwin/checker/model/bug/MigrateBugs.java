@@ -13,24 +13,8 @@ import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
 /**
- * Bugs in page migration.
- *
- * <p>The list omits one possible bug: a second attempt to copy a page skips the tags. That would do no harm in the
- * model. The page stays unmapped between the attempts, so the tags from the first copy are still correct.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
+ * Not listed: a second attempt to copy a page skips the tags. That does no harm in the model: the page stays unmapped
+ * between the attempts, so the tags of the first copy are still correct.
  */
 final class MigrateBugs {
     private MigrateBugs() {}
@@ -49,13 +33,11 @@ final class MigrateBugs {
                             return super.isolate(page);
                         }
                     }),
-            // Migration copies data but not tags.
             mteBugInResults("migrate", "migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
-            // Migration sets PG_mte_tagged before it copies the tags.
             mteBug("migrate", "migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
                     .withOrigin("the ordering bug described in commit e059853d14ca")
                     .replacing(Migrate.class, k -> new Migrate(k) {
@@ -84,7 +66,6 @@ final class MigrateBugs {
                             return Prot.RW;
                         }
                     }),
-            // fork copies a writable migration entry unchanged.
             mteBug("migrate", "fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
@@ -102,13 +83,11 @@ final class MigrateBugs {
                             return isUnderMigration || super.reusable(pfn);
                         }
                     }),
-            // An aborted migration leaks its destination page.
             mteBug("migrate", "undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putDestination(int to) {}
                     }),
-            // Migration frees a page that a migration entry still points to.
             mteBug(
                             "migrate",
                             "finish-forgets-migration-entries",
@@ -137,19 +116,16 @@ final class MigrateBugs {
                             return busy;
                         }
                     }),
-            // Migration loses the folio's dirty flag.
             mteBug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveDirty(int to, int from) {}
                     }),
-            // Unmapping for migration loses the dirty bit.
             mteBug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
-            // Unmapping for migration leaks the mapping's reference.
             mteBug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override

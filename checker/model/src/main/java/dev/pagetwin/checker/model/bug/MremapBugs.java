@@ -9,28 +9,10 @@ import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
-/**
- * Bugs in which mremap loses, duplicates or changes PTEs.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
- */
 final class MremapBugs {
     private MremapBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // mremap leaves swap entries behind.
             mteBug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT)
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -39,7 +21,6 @@ final class MremapBugs {
                             return k.mms.firstWithPage(mm, from, last);
                         }
                     }),
-            // mremap does not clear the old PTE.
             mteBug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -68,7 +49,6 @@ final class MremapBugs {
                             return isInDestination(k, mm, va) ? va : Ids.NO_VPN;
                         }
                     }),
-            // A failed mremap leaves both VMAs mapped.
             mteBug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -77,7 +57,6 @@ final class MremapBugs {
                             k.calls.end(mm);
                         }
                     }),
-            // mremap loses the PTE's dirty bit.
             mteBug("vma", "mremap-loses-dirty", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
@@ -90,7 +69,6 @@ final class MremapBugs {
                     }
                 }
             }),
-            // mremap loses the PTE's tagged memory type.
             mteBug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma")
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -106,7 +84,6 @@ final class MremapBugs {
                         }
                     }));
 
-    /** Whether {@code va} lies in the destination of the mremap that the process {@code mm} is executing. */
     private static boolean isInDestination(Core k, int mm, int va) {
         int newStart = k.calls.mremapDestination(mm);
         return va >= newStart && va < newStart + k.calls.mremapNewLength(mm);

@@ -10,23 +10,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
 /**
- * Bugs in <i>parking</i> tags. With dynamic tag storage, the RAM for a page's tags may hold other data until the kernel
- * reserves it. Swap-in or migration can bring tags for a page before that reservation. The kernel then parks the tags:
- * {@code parkTags} keeps them under the page's PFN, and {@code restoreParkedTags} writes them after the reservation.
- * {@link TagStorage} has both methods, and {@code k.storage} is its instance in the kernel.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
+ * Bugs in parking tags. Swap-in or migration can bring tags for a page before its tag storage is reserved. The kernel
+ * then keeps them under the page's PFN until the reservation.
  */
 final class ParkedTagsBugs {
     private ParkedTagsBugs() {}
@@ -57,7 +42,6 @@ final class ParkedTagsBugs {
                         @Override
                         protected void copyTags(@PfnNo int to, @PfnNo int from) {
                             if (k.frames.tagged(from)) {
-                                // Write the tags directly, even if the destination has no storage.
                                 k.frames.copyTags(to, from);
                                 k.frames.setTagged(to);
                             } else {
@@ -76,7 +60,7 @@ final class ParkedTagsBugs {
                         @Override
                         protected void restoreParkedTags(@PfnNo int pfn) {}
                     }),
-            // Parked tags are restored before the page gets that flag.
+            // Parked tags are restored before the page is flagged as having tag storage.
             tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
@@ -105,14 +89,12 @@ final class ParkedTagsBugs {
                             super.parkTags(pfn, tags);
                         }
                     }),
-            // Parked tags are not freed with their page.
             tagStorageBug("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void freeParkedTags(@PfnNo int pfn) {}
                     }));
 
-    /** Writes the tags to the page instead of parking them, although the page's tag storage is not reserved. */
     private static final class WritesInsteadOfParking extends CorrectTagStorage {
         WritesInsteadOfParking(Core k) {
             super(k);

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.bug;
 
-/** Quoted subjects of the patches and patch series that several bug origins cite. */
 final class PatchSubjects {
     static final String ADI_FIX =
             "\"mm/rmap: fix missing swap_free() in try_to_unmap() after arch_unmap_one() failed\"";

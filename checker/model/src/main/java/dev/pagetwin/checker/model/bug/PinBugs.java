@@ -12,28 +12,11 @@ import dev.pagetwin.impl.path.swap.Reclaim;
 import dev.pagetwin.impl.path.swap.SwapIn;
 import java.util.List;
 
-/**
- * Bugs in {@code PageAnonExclusive} and pinned pages.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in {@code PageAnonExclusive} and pinned pages. */
 final class PinBugs {
     private PinBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // fork shares a pinned page instead of copying it.
             mteBug("fork", "fork-shares-pinned-page", "swap+fork+pin", "PinnedPageIsExclusive")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
@@ -42,25 +25,21 @@ final class PinBugs {
                             return false;
                         }
                     }),
-            // fork shares a page without clearing PageAnonExclusive.
             mteBug("fork", "fork-keeps-exclusive", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         public void clearExclusive(int pfn) {}
                     }),
-            // fork leaves the parent's swap entry exclusive.
             mteBug("fork", "fork-keeps-exclusive-swap-entry", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void setParentPte(int mm, int va, long nonExclusiveEntry) {}
                     }),
-            // fork copies a pinned page without its tags.
             mteBugInResults("fork", "fork-copy-forgets-tags", "swap+fork+pin", "ProgramReadsItsTags")
                     .replacing(ForkCopy.class, k -> new ForkCopy(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     }),
-            // Reclaim unmaps a pinned page.
             mteBug("swap", "unmap-ignores-pins", "swap+fork+pin", "PinnedPageStays")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -70,13 +49,11 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            // A failed unmap of a pinned page leaks the swap count.
             mteBug("swap", "failed-unmap-leaks-swap-count", "swap+fork+pin", "SwapCountMatchesEntries")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void undoSwapDuplicateForPin(int slot) {}
                     }),
-            // Swap-in sets PageAnonExclusive on a shared page.
             mteBug("swap", "swap-in-claims-shared-page", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -84,7 +61,6 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            // Swap-in creates a writable PTE for a page that is not exclusive.
             mteBug("swap", "swap-in-maps-shared-page-writable", "swap+ksm", "WritableMeansExclusive")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -92,7 +68,6 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            // Migration remaps a page writable without PageAnonExclusive.
             mteBug("migrate", "remap-forgets-exclusive", "swap+mprotect+migration", "WritableMeansExclusive")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -100,7 +75,6 @@ final class PinBugs {
                             return false;
                         }
                     }),
-            // Migration sets PageAnonExclusive on a shared page.
             mteBug("migrate", "remap-claims-shared-page", "swap+fork+migration", "ExclusivePageHasOneOwner")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -108,7 +82,6 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            // Migration unmaps a pinned page.
             mteBug("migrate", "migrate-ignores-pins", "swap+migration+pin", "PinnedPageStays")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override

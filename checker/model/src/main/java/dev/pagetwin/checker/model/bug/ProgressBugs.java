@@ -14,25 +14,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 
-/**
- * Bugs that cause a deadlock, an endless retry, or a leak that remains after everything is unmapped. The <i>progress
- * check</i> finds them: after each step, it tests that every system call or fault can still finish, and that all memory
- * can still be freed.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
- */
+/** Bugs that cause a deadlock, an endless retry, or a leak that remains after everything is unmapped. */
 final class ProgressBugs {
     private ProgressBugs() {}
 
@@ -45,7 +27,6 @@ final class ProgressBugs {
                         @Override
                         public long finish(int page) {
                             for (int mm = 0; mm < k.geometry.mms(); mm++) {
-                                // k.calls describes the system call or fault that each process has in progress.
                                 boolean faultHoldsPage =
                                         k.calls.is(mm, CallKind.SWAPPING_IN) && k.calls.page(mm) == page;
                                 if (faultHoldsPage && k.frames.lock(page) == FolioLock.MIGRATION) {

@@ -9,24 +9,7 @@ import dev.pagetwin.impl.path.swap.SwapIn;
 import dev.pagetwin.impl.path.swap.Unuse;
 import java.util.List;
 
-/**
- * Bugs in restoring tags at swap-in.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Bugs in restoring tags at swap-in. */
 final class RestoreBugs {
     private RestoreBugs() {}
 
@@ -50,14 +33,12 @@ final class RestoreBugs {
                             }
                         }
                     }),
-            // A swap-in fault does not restore tags.
             mteBug("swap", "swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
                     .withOrigin("synthetic, based on " + PatchSubjects.RESTORE_FIX)
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
                     }),
-            // Swap-in frees the slot before it restores the tags.
             mteBug("swap", "swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
                     .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
@@ -77,7 +58,6 @@ final class RestoreBugs {
             mteBug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
                     .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .replacingHooks(RestoresInSetPte::new),
-            // A swap-in that bypasses the swap cache does not restore tags.
             mteBug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -96,7 +76,6 @@ final class RestoreBugs {
                             freeTags(slot);
                         }
                     }),
-            // A restore sets PG_mte_tagged before it writes the tags.
             mteBug("swap", "restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
                     .withOrigin("the ordering bug described in commit e059853d14ca")
                     .replacingHooks(() -> new MteSwapTags() {
@@ -135,12 +114,11 @@ final class RestoreBugs {
                             return true;
                         }
                     }),
-            // The "canary" is a bug that is rare on purpose: swap-out loses only the tag 13, and only in granule 2.
+            // Rare on purpose: swap-out loses only the tag 13, and only in granule 2.
             mteBugInResults("swap", "canary", "medium", "ProgramReadsItsTags")
                     .withOrigin("synthetic: a rare failure that tests the path from search to report")
                     .replacingHooks(Canary::new));
 
-    /** Restores tags in {@code set_pte_at} when it replaces a swap entry. */
     private static final class RestoresInSetPte extends MteSwapTags {
         @Override
         public void swapRestore(int slot, int pfn) {}

@@ -10,29 +10,11 @@ import dev.pagetwin.impl.path.swap.Reclaim;
 import dev.pagetwin.impl.path.swap.Swapoff;
 import java.util.List;
 
-/**
- * Bugs in saving tags at swap-out and freeing them with the swap slot.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}.
- *
- * @see BugBuilder
- */
+/** Bugs in saving tags at swap-out and freeing them with the swap slot. */
 final class SaveBugs {
     private SaveBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A tag save that fails with ENOMEM reports success.
             mteBug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
                     .withOrigin("derived from v3 to v7 of " + PatchSubjects.COMPRESSION)
                     .replacingHooks(() -> new MteSwapTags() {
@@ -42,7 +24,6 @@ final class SaveBugs {
                             return true;
                         }
                     }),
-            // The tag save reports success but stores nothing.
             mteBug("swap", "save-never-stores", "tiny-sync", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
                 protected boolean putTags(int slot, byte[] tags) {
@@ -59,7 +40,6 @@ final class SaveBugs {
                             return false;
                         }
                     }),
-            // A failed tag save leaves saved tags on a free slot.
             mteBug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
                     .withOrigin("synthetic, based on RFC v2 of " + PatchSubjects.LARGE_FOLIO_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
@@ -71,7 +51,6 @@ final class SaveBugs {
                             return false;
                         }
                     }),
-            // A second save to a slot keeps the old tags.
             mteBug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
@@ -81,7 +60,6 @@ final class SaveBugs {
                             return hasOldTags || super.putTags(slot, tags);
                         }
                     }),
-            // Replacing a slot's saved tags is treated as an error.
             mteBug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
@@ -92,7 +70,6 @@ final class SaveBugs {
                             return isStored && !hadTags;
                         }
                     }),
-            // Swap-out of a zero-filled page does not save its tags.
             mteBug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -113,7 +90,6 @@ final class SaveBugs {
                             }
                         }
                     }),
-            // Flushing the swap slot cache leaks saved tags.
             mteBug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
                     .replacing(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
@@ -122,13 +98,11 @@ final class SaveBugs {
                             k.swap.setFree(slot);
                         }
                     }),
-            // swap_range_free leaks saved tags.
             mteBug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
                     .replacing(Release.class, k -> new Release(k) {
                         @Override
                         protected void freeSavedTags(int slot) {}
                     }),
-            // swapoff drains the swap slot cache but leaks saved tags.
             mteBug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
                     .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override

@@ -5,9 +5,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The catalogue of seeded bugs. */
 public final class SeededBugs {
-    /** All seeded bugs, sorted by id. */
     public static final List<SeededBug> ALL = Stream.of(
                     RestoreBugs.ALL,
                     SaveBugs.ALL,
@@ -41,7 +39,6 @@ public final class SeededBugs {
 
     private SeededBugs() {}
 
-    /** The bug with this id, or null. */
     public static @Nullable SeededBug named(String id) {
         return ALL.stream().filter(bug -> bug.id().equals(id)).findFirst().orElse(null);
     }

@@ -11,28 +11,13 @@ import dev.pagetwin.impl.path.shared.Paths;
 import java.util.List;
 
 /**
- * Bugs in two published patch series, and in variants of them. The first is SPARC ADI, which saves tags by virtual
- * address. {@code AdiDesign.POSTED} models it as published, and {@link AdiRepaired} with its bugs fixed. The second is
- * the series of April 2020 that added swap to arm64 MTE, which {@link Mte2020Design} models.
- *
- * <p>Each entry is a known bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code inDesign} supplies a whole faulty implementation.
- *
- * @see BugBuilder
+ * Bugs in two published patch series, and in variants of them: SPARC ADI, which saves tags by virtual address, and the
+ * series of April 2020 that added swap to arm64 MTE.
  */
 final class SeriesBugs {
     private SeriesBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // The ADI save hook reports success and stores no tags.
             adiBug("adi-save-does-nothing", "tiny-adi", AGREEMENT)
                     .inDesign(new AdiDesign(
                             "adi-repaired",
@@ -54,15 +39,12 @@ final class SeriesBugs {
                                 public void zapPte(int mm, int va, long oldPte) {}
                             },
                             Paths.REFERENCE)),
-            // Zapping a swap entry leaks its saved tags.
             adiBug("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
                     .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
-            // A failed unmap of a pinned page leaks its saved tags.
             adiBug("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
                     .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),
-            // Each migration leaks saved tags.
             adiBug("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")
                     .withOrigin("review of " + PatchSubjects.ADI_FIX)
                     .inDesign(AdiDesign.POSTED),

@@ -17,41 +17,21 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Shmem bugs that leave the page cache, swap cache and page tables inconsistent.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}.
- *
- * @see BugBuilder
- */
+/** Bugs that leave the page cache, swap cache and page tables inconsistent. */
 final class ShmemBugs {
     private ShmemBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // shmem swap-in does not restore tags.
             mteBug("shmem", "shmem-forgets-restore", "swap+fork+shmem", "NoLostTags")
                     .withOrigin("prevented by commit 8a84802e2a2b")
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void restore(int offset, int slot, int pfn) {}
                     }),
-            // Zap drops the dirty bit of a shmem page.
             mteBug("shmem", "zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).replacing(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             }),
-            // shmem swap-in frees the slot before it restores the tags.
             mteBug("shmem", "shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
                     .withOrigin("synthetic, based on " + PatchSubjects.RESTORE_FIX)
                     .replacing(Shmem.class, k -> new Shmem(k) {
@@ -62,7 +42,6 @@ final class ShmemBugs {
                             restore(offset, slot, pfn);
                         }
                     }),
-            // swapoff does not restore the tags of shmem pages.
             mteBug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags")
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
@@ -81,19 +60,16 @@ final class ShmemBugs {
                             return k.frames.slot(pfn) == slot;
                         }
                     }),
-            // Hole punching leaks the slot of a swapped-out shmem page.
             mteBug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced")
                     .replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void freeSwap(int offset, int slot) {}
                     }),
-            // Hole punching leaves the page mapped.
             mteBug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
                     .replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void unmapMapping(int pfn) {}
                     }),
-            // MADV_WIPEONFORK is accepted on a shared VMA.
             mteBug("shmem", "wipeonfork-accepts-shared-vma", "fork+shmem", "WipeOnForkVmaIsPrivate")
                     .replacing(MadviseFork.class, k -> new MadviseFork(k) {
                         @Override
@@ -101,7 +77,6 @@ final class ShmemBugs {
                             return true;
                         }
                     }),
-            // shmem writepage leaks the page cache reference.
             mteBug("shmem", "writepage-keeps-reference", "swapoff+shmem", "RefcountMatchesReferences")
                     .replacing(Pageout.class, k -> new Pageout(k) {
                         @Override

@@ -11,29 +11,7 @@ import dev.pagetwin.impl.path.tagstorage.TaggedAlloc;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
-/**
- * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> is one or more <i>storage frames</i>, which hold
- * the tags of other pages. For example, frame 8 may be the block for the pages 0 to 3. While none of these needs tags,
- * frame 8 may hold ordinary data, which cannot have tags itself. Before page 1 gets tags, the kernel must move that
- * data away and <i>reserve</i> the block ("claim", in some bug ids). Page 1 is then a <i>user</i> of the block, and
- * {@code setReserved} flags it as having storage.
- *
- * <p>{@link Storage} has the steps of a reservation. {@link TagStorage}, which is {@code k.storage}, keeps track of the
- * blocks.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
- */
+/** Bugs in reserving and releasing dynamic tag storage. Some ids say "claim" for a reservation. */
 final class StorageBugs {
     private StorageBugs() {}
 
@@ -48,7 +26,6 @@ final class StorageBugs {
                             return frames.tagged(head);
                         }
                     }),
-            // A failed tag storage reservation is treated as success.
             tagStorageBug("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
@@ -71,13 +48,11 @@ final class StorageBugs {
                             }
                         }
                     }),
-            // An interrupted reservation leaks its tag storage block.
             tagStorageBug("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void rollBackReservation(@PfnNo int pfn, int reason) {}
                     }),
-            // A tagged allocation that fails keeps its page.
             tagStorageBug("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
@@ -93,7 +68,6 @@ final class StorageBugs {
                             k.frames.zeroTags(pfn);
                         }
                     }),
-            // A fault retries forever on a pinned tag storage block.
             tagStorageBug("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
                     .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
@@ -157,7 +131,6 @@ final class StorageBugs {
                             return isStorageFrame(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
-            // A tag storage block is reserved while it holds data.
             tagStorageBug("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
@@ -174,14 +147,12 @@ final class StorageBugs {
                             return false;
                         }
                     }),
-            // A tag storage block is reserved with dirty data cache lines.
             tagStorageBug("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
-            // A tag storage block is released with dirty tag cache lines.
             tagStorageBug("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {

@@ -14,40 +14,21 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
-/**
- * Bugs in an architecture's hooks that manage dynamic tag storage. A <i>block</i> is RAM that can hold the tags of
- * several pages. The hooks <i>take</i> a block from the kernel to keep tags in it, and <i>release</i> it so that it can
- * hold ordinary data again. Each bug overrides a part of {@link CountedBlocks}, which does that correctly.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code inDesign} supplies a whole faulty implementation.
- *
- * @see BugBuilder
- */
+/** Bugs in an architecture's hooks for dynamic tag storage. */
 final class StorageHookBugs {
     private StorageHookBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // Tag storage hooks never release a block.
             tagStorageBug("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
                     })),
-            // Tag storage hooks release a block while the CPU's cache still holds dirty tags for it.
             tagStorageBug("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
                         protected void invalidateCachedTags(int pfn) {}
                     })),
-            // Tag storage hooks take a block while the CPU's cache still holds dirty data for it.
             tagStorageBug("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
@@ -66,12 +47,10 @@ final class StorageHookBugs {
                         public void reclaim(int block) {}
                     })));
 
-    /** The correct implementation, except that the given hooks manage its tag storage. */
     private static Design withStorageHooks(Supplier<CountedBlocks> newHooks) {
         return BugBuilder.referenceWithHooks(newHooks::get).with(TagStorage.class, StorageHookBugs::storageRunByHooks);
     }
 
-    /** Connects a new kernel's tag storage to its architecture hooks, which are a {@link CountedBlocks}. */
     private static TagStorage storageRunByHooks(Core k) {
         CountedBlocks hooks = (CountedBlocks) k.arch;
         HookedTagStorage storage =
@@ -81,17 +60,15 @@ final class StorageHookBugs {
     }
 
     /**
-     * Correct tag storage hooks, which the bugs above override. They count the pages that keep their tags in each
-     * block, and release a block when the last of these pages is freed. So they need no {@link
-     * TagStorageHooks#reclaim}.
+     * Correct hooks, which release a block with the last page that has tags in it, and so need no
+     * {@link TagStorageHooks#reclaim}.
      */
     @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any use
     private static class CountedBlocks extends MteSwapTags implements TagStorageHooks {
         private TagStorageEnv storage;
 
         /**
-         * A reference count for each block, indexed by its first PFN. Taking the block adds one reference, and so does
-         * each page with tags in it. So a taken block with the tags of two pages has 3.
+         * Indexed by a block's first PFN: one reference for taking the block, and one for each page with tags in it.
          */
         private long[] references;
 
@@ -147,7 +124,6 @@ final class StorageHookBugs {
             storage.invalidateTags(pfn);
         }
 
-        /** Returns a snapshot for {@link #load}: {@link #references}, followed by the state of the superclass. */
         @Override
         public long[] save() {
             return LongStream.concat(LongStream.of(references), LongStream.of(super.save()))

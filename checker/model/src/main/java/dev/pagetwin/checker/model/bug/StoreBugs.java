@@ -10,23 +10,7 @@ import dev.pagetwin.impl.arch.mte.store.TagRuns;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Bugs in three alternative stores for the tags of swapped pages: compressed, in a slab, or in a file. The compression
- * is run-length encoding, where a <i>run</i> is a sequence of granules with the same tag.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacingHooks} swaps in faulty arm64 hooks for tags.
- *
- * @see BugBuilder
- */
+/** Bugs in three alternative stores for the tags of swapped pages: compressed, in a slab, or in a file. */
 final class StoreBugs {
     private StoreBugs() {}
 
@@ -58,12 +42,11 @@ final class StoreBugs {
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
 
-    /** Creates a compressed store with the faulty encoder. {@code tagBytes} is the size of one page's tags. */
     private static CompressedTagStore storeThatDropsFourthRun(int tagBytes) {
         return new CompressedTagStore(tagBytes, new DropsFourthRun(tagBytes));
     }
 
-    /** Whether all granules have the same tag. A byte holds two tags. */
+    /** A byte holds two tags. */
     private static boolean isOneRun(byte[] tags) {
         int firstTag = tags[0] & 0xf;
         byte[] uniform = new byte[tags.length];
@@ -71,7 +54,6 @@ final class StoreBugs {
         return Arrays.equals(tags, uniform);
     }
 
-    /** A run-length encoder that loses the last run of a page with exactly four runs of equal tags. */
     private static final class DropsFourthRun extends TagRuns {
         DropsFourthRun(int tagBytes) {
             super(/* granules= */ 2 * tagBytes);
@@ -83,7 +65,6 @@ final class StoreBugs {
         }
     }
 
-    /** A slab that never removes a freed buffer from its index. */
     private static final class KeepsFreedObjects extends SlabTagStore {
         KeepsFreedObjects(int tagBytes) {
             super(tagBytes);

@@ -12,29 +12,11 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Bugs that need more than one swap device.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}.
- *
- * @see BugBuilder
- */
+/** Bugs that need more than one swap device. */
 final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // swapoff erases the saved tags of another swap device.
             mteBug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
@@ -60,14 +42,12 @@ final class SwapDeviceBugs {
                             return super.inUse(/* device= */ 0);
                         }
                     }),
-            // A slot is allocated on a swap device during its swapoff.
             mteBug("swap", "allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
-                            // This method returns null to allow the allocation. The correct method requires free slots
-                            // on a device that is on. The bug also accepts free slots on a device that is in swapoff,
-                            // provided that another device is on.
+                            // Null allows the allocation. The bug accepts free slots on a device in swapoff, if another
+                            // device is on.
                             boolean slotIsInSwapoff = slot != Ids.NO_SLOT
                                     && k.swap.anyDeviceIs(SwapDeviceState.ON)
                                     && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
@@ -77,7 +57,6 @@ final class SwapDeviceBugs {
                             return super.canAllocSlots(slot, order);
                         }
                     }),
-            // Slot allocation ignores swap device priority.
             mteBug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT)
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override

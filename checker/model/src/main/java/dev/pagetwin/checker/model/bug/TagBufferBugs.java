@@ -5,27 +5,11 @@ import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.List;
 
-/**
- * Bugs in which the code that saves tags at swap-out misuses a temporary buffer from the kernel.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through {@code env()}.
- *
- * @see BugBuilder
- */
+/** Bugs in which the tag save at swap-out misuses a temporary buffer from the kernel. */
 final class TagBufferBugs {
     private TagBufferBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A save never frees the buffer that it read the tags into.
             mteBug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
                     .replacingHooks(() -> new BufferedSave() {
                         @Override
@@ -33,7 +17,6 @@ final class TagBufferBugs {
                             return putTags(slot, buffer);
                         }
                     }),
-            // A save copies the tags from a buffer that it has freed.
             mteBug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags")
                     .replacingHooks(() -> new BufferedSave() {
                         @Override
@@ -43,7 +26,6 @@ final class TagBufferBugs {
                         }
                     }));
 
-    /** Saves a page's tags by way of a temporary buffer from the kernel. Subclasses supply the faulty last part. */
     private abstract static class BufferedSave extends MteSwapTags {
         @Override
         protected boolean saveTags(int pfn, int slot) {
@@ -55,7 +37,7 @@ final class TagBufferBugs {
             return storeAndFree(slot, buffer);
         }
 
-        /** Should store the buffer's tags for the slot, and then free the buffer. Returns whether it stored them. */
+        /** Should store the buffer's tags for the slot, then free the buffer. Returns whether it stored them. */
         protected abstract boolean storeAndFree(int slot, byte[] buffer);
     }
 }

@@ -14,27 +14,8 @@ import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
 /**
- * Bugs in initialising, copying and freeing the tags of resident pages, and in access to them through ptrace.
- *
- * <p>A page's tags are correctly initialised in this order: take {@code PG_mte_lock} ({@code tryTagLock}), zero the
- * tags ({@code zeroTags}), and set {@code PG_mte_tagged} ({@code setTagged}). The hook {@code clearTags} does the first
- * two.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. {@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through
- * {@code env()}. {@code inDesign} supplies a whole faulty implementation. For an {@code mteBugInResults}, the checker
- * compares only what each step returns, and not the state.
- *
- * @see BugBuilder
+ * Bugs in the tags of resident pages, and in ptrace's access to them. Correct initialisation takes {@code PG_mte_lock},
+ * zeroes the tags (both in {@code clearTags}), and then sets {@code PG_mte_tagged}.
  */
 final class TagBugs {
     private TagBugs() {}
@@ -57,7 +38,6 @@ final class TagBugs {
                             env().setTagged(pfn);
                         }
                     }),
-            // Tag initialisation sets PG_mte_tagged without zeroing the tags.
             mteBug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
                     .withOrigin("synthetic, based on commit c4c597f1b367")
                     .replacingHooks(() -> new MteSwapTags() {
@@ -101,13 +81,11 @@ final class TagBugs {
             // set_pte_at does wait for the lock.
             mteBug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
                     .replacingHooks(ClearsEvenIfLockIsBusy::new),
-            // A COW fault copies data but not tags.
             mteBugInResults("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     }),
-            // A COW copy sets PG_mte_tagged before it copies the tags.
             mteBug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
                     .withOrigin("the ordering bug described in commit e059853d14ca")
                     .replacingHooks(() -> new MteSwapTags() {
@@ -117,7 +95,6 @@ final class TagBugs {
                             env().copyTags(to, from);
                         }
                     }),
-            // A COW copy of an untagged page gets PG_mte_tagged.
             mteBug("fork", "copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
                     .withOrigin("synthetic, based on commit a8e5e5146ad0")
                     .replacingHooks(() -> new MteSwapTags() {
@@ -127,7 +104,6 @@ final class TagBugs {
                             env().setTagged(to);
                         }
                     }),
-            // The allocator does not zero the tags of a new PROT_MTE page.
             mteBug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
@@ -137,7 +113,6 @@ final class TagBugs {
                             }
                         }
                     }),
-            // A freed page keeps PG_mte_tagged.
             mteBug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
@@ -152,7 +127,6 @@ final class TagBugs {
                             return VmaFlags.of(prot, mte);
                         }
                     }),
-            // PTRACE_POKEMTETAGS does not mark the page dirty.
             mteBug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
@@ -168,7 +142,6 @@ final class TagBugs {
                         }
                     }));
 
-    /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
     private static final class ClearsEvenIfLockIsBusy extends MteSwapTags {
         @Override
         public void clearTags(int pfn) {

@@ -21,30 +21,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Bugs that let a program or a debugger reach a page's tags before the page has storage for them.
- *
- * <p>With dynamic tag storage, the RAM for a page's tags may hold other data until the kernel reserves it. If a page in
- * a PROT_MTE mapping has no storage yet, its PTE must be <i>waiting</i>: the PTE is PROT_NONE, so that an access
- * faults. The fault reserves the storage, and then makes the PTE accessible.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel.
- *
- * @see BugBuilder
+ * Bugs that let a program or a debugger reach a page's tags before they have storage. Until then a PTE in a PROT_MTE
+ * mapping must be waiting: PROT_NONE, so that an access faults and reserves the storage.
  */
 final class WaitingPteBugs {
     private WaitingPteBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A fault maps a page tagged without reserving tag storage.
             tagStorageBug("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", "SuccessHasItsEffect")
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
@@ -75,7 +58,6 @@ final class WaitingPteBugs {
                             return PteCodec.waiting(untagged);
                         }
                     }),
-            // mprotect clears VM_MTE while a page waits for tag storage.
             tagStorageBug("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -84,7 +66,6 @@ final class WaitingPteBugs {
                             return VmaFlags.changed(vma, prot, mte);
                         }
                     }),
-            // PTRACE_POKEMTETAGS writes to a page without tag storage.
             tagStorageBug("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
@@ -94,7 +75,6 @@ final class WaitingPteBugs {
                             return PteCodec.isWaiting(pte) || super.allowsWrite(pte);
                         }
                     }),
-            // PTRACE_PEEKMTETAGS reads a page without tag storage.
             tagStorageBug("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
@@ -104,13 +84,12 @@ final class WaitingPteBugs {
                             return null;
                         }
                     }),
-            // mprotect makes a PTE wait, but does not first unfold the group of contiguous PTEs (contpte) around it.
+            // mprotect makes a PTE wait without unfolding its contpte block.
             tagStorageBug("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .replacing(PageTables.class, WaitsWithoutUnfolding::new));
 
     /**
-     * mprotect changes a PTE in two calls: {@code getAndClear}, and then {@code set}. The correct methods unfold the
-     * PTE's contiguous group. For a PTE that is to wait, these methods change only that single PTE.
+     * mprotect calls {@code getAndClear}, then {@code set}. For a PTE that is to wait, these do not unfold its block.
      */
     private static final class WaitsWithoutUnfolding extends ContpteTables {
         private final Core k;

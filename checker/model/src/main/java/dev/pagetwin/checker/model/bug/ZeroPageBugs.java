@@ -9,24 +9,7 @@ import dev.pagetwin.impl.path.fork.ZeroPage;
 import dev.pagetwin.impl.path.vma.Mprotect;
 import java.util.List;
 
-/**
- * Bugs in the shared zero page. The list omits one possible bug: setting {@code PG_mte_tagged} on the zero page. That
- * would have no effect, because the model never reads that page's flag.
- *
- * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
- *
- * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
- *   <li>the bug's id;
- *   <li>the name of the machine configuration on which a search finds the bug;
- *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
- * </ol>
- *
- * <p>{@code replacing} swaps a class of the implementation for a faulty subclass, in which {@code k} is the state of
- * the kernel. For an {@code mteBugInResults}, the checker compares only what each step returns, and not the state.
- *
- * @see BugBuilder
- */
+/** Not listed: setting {@code PG_mte_tagged} on the zero page, because the model never reads that page's flag. */
 final class ZeroPageBugs {
     private ZeroPageBugs() {}
 
@@ -53,7 +36,6 @@ final class ZeroPageBugs {
                             }
                         }
                     }),
-            // mprotect skips a PTE that maps the zero page.
             mteBug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT)
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override

@@ -12,33 +12,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The legal values of one argument of a step, such as {@code va} in {@code fault mm=A va=v0}. They depend on the
- * machine's size: with four virtual pages, they are {@code v0} to {@code v3}. This class parses such a value from a
- * counterexample. If the value is illegal, the error message lists the legal ones.
- */
+/** The legal values of one argument of a step, such as {@code va}, on a machine of a given size. */
 public final class ArgumentValues {
-    /**
-     * Matches the values that make a chosen memory allocation fail: {@code fails-at-3} (only the third allocation of
-     * the step fails) and {@code fails-from-3} (all from the third on). Only {@code tagalloc} accepts them.
-     */
+    /** {@code fails-at-3} fails only the step's third allocation, and {@code fails-from-3} all from the third on. */
     private static final Pattern FAIL_NTH = Pattern.compile("fails-(at|from)-([1-9][0-9]{0,2})");
 
-    /** A decimal number without leading zeros that fits an int. */
+    /** No leading zeros, and fits an int. */
     private static final Pattern DECIMAL = Pattern.compile("0|[1-9][0-9]{0,8}");
 
     private final OpKind.Arg arg;
 
-    /** The legal values, in order. If the argument is optional, the last value is null, which is written "none". */
+    /** If the argument is optional, the last value is null, which is written "none". */
     private final List<@Nullable Object> values;
 
-    /** The values that this argument can have on a machine with these sizes. */
     public ArgumentValues(OpKind.Arg arg, Bounds bounds) {
         this.arg = arg;
         this.values = arg.domain(bounds);
     }
 
-    /** Parses a value. Returns null for "none". */
+    /** Returns null for "none". */
     @Nullable
     Object read(Word word) throws CexException {
         Matcher failNth = FAIL_NTH.matcher(word.text());
@@ -55,8 +47,7 @@ public final class ArgumentValues {
     }
 
     /**
-     * Parses a value in a step that a person has written. Like {@link #read}, but also accepts a plain decimal number,
-     * such as {@code va=1} for {@code va=v1}.
+     * Like {@link #read}, but also accepts a plain decimal number, such as {@code va=1} for {@code va=v1}.
      *
      * @throws CexException if the word is no value of the argument
      */
@@ -73,27 +64,22 @@ public final class ArgumentValues {
         return read(word);
     }
 
-    /** Whether the value is this number, or an id with this number, as {@code v1} is for 1. */
     private static boolean hasNumber(@Nullable Object value, int number) {
         return value instanceof Id id ? id.index() == number : Objects.equals(value, number);
     }
 
-    /** Whether the value is legal. */
     boolean isLegal(@Nullable Object value) {
         String text = OpText.value(arg, value);
         boolean isListed = indexOf(text) >= 0;
         return isListed || (acceptsFailNth() && FAIL_NTH.matcher(text).matches());
     }
 
-    /**
-     * Whether the argument accepts the values of {@link #FAIL_NTH}. Only {@code tagalloc} does, which says whether the
-     * allocations for saving tags fail. The other allocation arguments each stand for one allocation.
-     */
+    /** The allocation arguments other than {@code tagalloc} each stand for one allocation. */
     private boolean acceptsFailNth() {
         return arg.name().equals("tagalloc");
     }
 
-    /** The index in {@link #values} of the value with this text, or -1. */
+    /** Returns -1 if no value has this text. */
     private int indexOf(String text) {
         // The list can be long, so start near the likely place, and wrap around at the end of the list.
         // The value 17 has index 16 in a list that starts at 1, and v17 has index 17.
@@ -107,7 +93,7 @@ public final class ArgumentValues {
         return -1;
     }
 
-    /** The number with which the text ends: 17 for "v17". Returns 0 if the text does not end with a digit. */
+    /** Returns 0 if the text does not end with a digit. */
     private static int numberAtEnd(String text) {
         int number = 0;
         for (char c : text.toCharArray()) {
@@ -124,7 +110,6 @@ public final class ArgumentValues {
         return OpText.value(arg, values.get(index));
     }
 
-    /** The legal values for an error message, such as "v0 to v3 or none". */
     private String describeLegalValues() {
         if (values.isEmpty()) {
             return "no value, as these bounds have none";
@@ -143,12 +128,10 @@ public final class ArgumentValues {
         return arg.nullable() ? description + " or none" : description;
     }
 
-    /** Describes the first {@code count} values like "v0 to v3". */
     private String describeAsRange(int count) {
         return count > 1 ? textAt(0) + " to " + textAt(count - 1) : textAt(0);
     }
 
-    /** Describes the first {@code count} values like "a, b or c". */
     private String describeAsList(int count) {
         StringBuilder list = new StringBuilder(textAt(0));
         for (int i = 1; i < count; i++) {

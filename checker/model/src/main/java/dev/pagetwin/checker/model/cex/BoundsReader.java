@@ -11,20 +11,14 @@ import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
 
 /**
- * Parses the {@code bounds} line of a counterexample, which gives the sizes of the modelled machine:
+ * Parses the {@code key=value} words of a {@code bounds} line:
  *
  * <pre>
  * bounds   small-mix mms=2 vas=2 pages=3 slots=2 granules=2 tags=3 data=2
  * </pre>
- *
- * <p>The caller reads the start of the line, including the configuration's name ({@code small-mix}). The methods here
- * read the {@code key=value} words. A file of hand-written steps can have the same line. A {@link Bounds} also includes
- * a {@link Profile}, which comes from the next line; {@link ProfileReader} parses that.
  */
 public final class BoundsReader {
-    /**
-     * The keys of the {@code bounds} line, in the order in which they must come. The keys after "data" are optional.
-     */
+    /** In the order in which they must come. The keys after "data" are optional. */
     public static final List<String> SIZE_KEYS = List.of(
             "mms",
             "vas",
@@ -53,19 +47,8 @@ public final class BoundsReader {
     private static final int MAX_RATIO = 64;
 
     /**
-     * The numbers of a {@code bounds} line.
-     *
-     * @param mms the number of processes
-     * @param vas the number of pages in an address space
-     * @param pages the number of page frames
-     * @param slots the number of swap slots
-     * @param granules the number of tags in a page
-     * @param tags the number of values that a tag can have
-     * @param data the number of values that a page's data can have
-     * @param offsets the number of pages in the shmem file, or 0 without shmem
-     * @param order the largest order of a folio, or 0 without large folios
-     * @param devices the number of swap devices
-     * @param cont the number of PTEs in a contpte block, or 0 without contpte
+     * The numbers of a {@code bounds} line. {@code offsets} (pages of the shmem file), {@code order} (the largest of a
+     * folio) and {@code cont} (PTEs in a contpte block) are 0 without that feature.
      */
     record Sizes(
             int mms,
@@ -90,17 +73,12 @@ public final class BoundsReader {
 
     private BoundsReader() {}
 
-    /**
-     * Parses the sizes and regions of a bounds line.
-     *
-     * @throws CexException if a size or region is malformed, or they contradict each other
-     */
+    /** @throws CexException if a size or region is malformed, or they contradict each other */
     public static Bounds readBounds(WordCursor words, Profile profile) throws CexException {
         Sizes sizes = readSizes(words);
         return sizes.toBounds(profile).withRegions(readRegions(words, sizes));
     }
 
-    /** Reads the numbers of a {@code bounds} line. */
     static Sizes readSizes(WordCursor words) throws CexException {
         int mms = nextValue(words, "mms").parseNumber(1, Bounds.MAX_MMS);
         int vas = nextValue(words, "vas").parseNumber(1, Va.MAX);
@@ -129,15 +107,11 @@ public final class BoundsReader {
         return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont);
     }
 
-    /** Reads the next word of a {@code bounds} line, which must be {@code key=value}, and returns the value. */
     private static Word nextValue(WordCursor words, String key) throws CexException {
         return words.nextValue(SIZE_KEYS, SIZE_KEYS.indexOf(key));
     }
 
-    /**
-     * Parses the number of swap devices. The slots must divide evenly among the devices. Each device must also hold a
-     * whole number of large folios, since all slots of a folio lie on one device.
-     */
+    /** Each device must hold a whole number of large folios, since all slots of a folio lie on one device. */
     private static int parseDeviceCount(Word word, int slots, int order) throws CexException {
         int devices = word.parseNumber(2, Math.min(slots, Bounds.MAX_DEVICES));
         int slotsPerFolio = 1 << order;
@@ -147,7 +121,6 @@ public final class BoundsReader {
         return devices;
     }
 
-    /** Reads the number of PTEs in a contpte block. */
     private static int parseContPtes(Word word) throws CexException {
         int cont = word.parseNumber(1, MAX_CONT_PTES);
         boolean isPowerOfTwo = Integer.bitCount(cont) == 1;
@@ -157,16 +130,14 @@ public final class BoundsReader {
         return cont;
     }
 
-    /** The highest order of a folio that fits into so many page frames. */
     private static int maxOrder(int pages) {
         int log2OfPages = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(pages);
         return Math.min(Bounds.MAX_ORDER, log2OfPages);
     }
 
     /**
-     * Parses the optional end of the line, which only a machine with dynamic tag storage has. Such a machine keeps tags
-     * in ordinary page frames. {@code ratio} says how many data pages share one of these frames. {@code regions} says
-     * which frames hold the tags of which data pages.
+     * {@code ratio} says how many data pages share a frame of tag storage, and {@code regions} which frames serve
+     * which.
      */
     static List<Region> readRegions(WordCursor words, Sizes sizes) throws CexException {
         if (!words.nextHasKey("ratio")) {
@@ -189,8 +160,8 @@ public final class BoundsReader {
     }
 
     /**
-     * Refuses a machine that has regions, and whose profile says scrub=on. With scrub=on the kernel zeroes the tags of
-     * every page that it zeroes, but with regions a page may have no storage for its tags yet.
+     * With scrub=on the kernel zeroes the tags of each page that it zeroes, but with regions a page may have no storage
+     * for its tags yet.
      *
      * @throws CexException for such a machine; the error points at the word {@code place}
      */

@@ -37,11 +37,7 @@ public record CexExcerpt(
 
     private record Header(int index, String quote, boolean hasSystemCalls) {}
 
-    /**
-     * Finds every counterexample in a file, a mail or an mbox.
-     *
-     * @throws CexException if the input is beyond a limit, is not text, or is a malformed mail
-     */
+    /** @throws CexException if the input is beyond a limit, is not text, or is a malformed mail */
     public static List<CexExcerpt> findAll(String file, byte[] bytes) throws CexException {
         CexTextRules.decode(file, bytes);
         List<CexExcerpt> found = new ArrayList<>();
@@ -129,7 +125,6 @@ public record CexExcerpt(
         return -1;
     }
 
-    /** Whether a counterexample begins anywhere in the text. */
     public static boolean isIn(String text) {
         return !findHeaders(linesOf(text)).isEmpty();
     }
@@ -180,7 +175,6 @@ public record CexExcerpt(
         }
     }
 
-    /** Whether the text begins as a counterexample, a step file or a litmus test does. */
     public static boolean beginsLikeTest(String text) {
         String first = linesOf(text).stream()
                 .filter(line -> !isBlankOrComment(line))
@@ -194,7 +188,6 @@ public record CexExcerpt(
         return line.isBlank() || line.stripLeading().startsWith("#");
     }
 
-    /** The lines without the blank lines and comments that follow the counterexample. */
     public List<String> trimmedLines() {
         int end = lines.size();
         while (end > 1 && isBlankOrComment(lines.get(end - 1))) {

@@ -46,29 +46,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * ---
  * </pre>
  *
- * <p>{@code design} is the implementation under test, and {@code bug} is the bug that was planted in it, if any.
- * {@code bounds} and {@code profile} describe the machine. {@code diverge} gives the first step after which the
- * implementation is wrong, and the differences from the specification. The optional {@code harm} says what a program
- * would notice, and the optional {@code why} gives the cause. {@link Counterexample} explains the other fields.
- *
- * <p>{@code word.unexpected(expected)} makes an error that says which word was found, and what was expected.
+ * <p>{@code diverge} gives the first step after which the implementation is wrong, and the differences from the
+ * specification. The optional {@code harm} says what a program would notice, and the optional {@code why} gives the
+ * cause.
  */
 public final class CexParser {
-    /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
+    /** The groups are the step, the violated property, and a sentence. */
     private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
 
     private final LineCursor lines;
     private final CexFieldReader fields;
 
-    /** The machine of a counterexample: the name of its configuration (the preset), and its sizes and settings. */
     private record PresetAndBounds(String preset, Bounds bounds) {}
 
     /**
-     * What the last section of the file says.
-     *
-     * @param failingStep the number, from 1, of the step that {@code diverge} names
-     * @param impact the harm, and the steps after the failing step that lead to it; null without a {@code harm} field
-     * @param why the cause, or empty
+     * {@code failingStep} counts from 1. {@code impact} is null without a {@code harm} field, and {@code why} may be
+     * empty.
      */
     private record Footer(
             int failingStep,
@@ -124,7 +117,7 @@ public final class CexParser {
                 footer.why());
     }
 
-    /** Reads the first line. Text after the version is a comment. */
+    /** Text after the version is a comment. */
     private void readVersion() throws CexException {
         String expected = "'cex " + CexPrinter.VERSION + "', as a counterexample begins";
         WordCursor words = lines.next(expected).words();
@@ -142,13 +135,11 @@ public final class CexParser {
         }
     }
 
-    /** Reads the field {@code bounds}, which has the preset and the sizes, and then the field {@code profile}. */
     private PresetAndBounds readBoundsAndProfile() throws CexException {
         WordCursor words = fields.read("bounds");
         Word presetWord = words.next();
         String preset = CexFieldReader.parsePresetName(presetWord);
         BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
-        // The line may end with the regions of RAM that hold tags.
         List<Region> regions = BoundsReader.readRegions(words, sizes);
         Profile profile = ProfileReader.read(fields.read("profile"));
         Bounds bounds = sizes.toBounds(profile).withRegions(regions);
@@ -156,7 +147,6 @@ public final class CexParser {
         return new PresetAndBounds(preset, bounds);
     }
 
-    /** Reads the {@code breaks} field: "none", or the names of the violated properties, separated by commas. */
     private List<String> readBrokenProperties() throws CexException {
         WordCursor words = fields.read("breaks");
         Word word = words.next();
@@ -165,7 +155,6 @@ public final class CexParser {
             return List.of();
         }
         List<String> broken = new ArrayList<>();
-        // Each name but the last ends with a comma.
         while (word.text().endsWith(",")) {
             addProperty(word, word.text().substring(0, word.text().length() - 1), broken);
             word = words.next();
@@ -176,7 +165,6 @@ public final class CexParser {
         return broken;
     }
 
-    /** Adds a name to {@code broken}. Throws an error at {@code word} if the name is malformed or repeated. */
     private static void addProperty(Word word, String name, List<String> broken) throws CexException {
         if (!CexTextRules.isPropertyName(name)) {
             throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
@@ -187,7 +175,6 @@ public final class CexParser {
         broken.add(name);
     }
 
-    /** Reads the {@code minimal} field, which says how far the counterexample was shrunk. */
     private Minimal readMinimal() throws CexException {
         Word phrase = fields.read("minimal").restAsPhrase();
         Minimal minimal = Minimal.parse(phrase.text());
@@ -217,10 +204,7 @@ public final class CexParser {
         return new Footer(failingStep, differences, impact, why);
     }
 
-    /**
-     * Reads the {@code diverge} field, and returns the number of the failing step. Without a {@code harm} field, that
-     * must be the last step. With a {@code harm} field it may be any step, and the steps after it lead to the harm.
-     */
+    /** The failing step must be the last, unless there is a {@code harm} field, to which the later steps lead. */
     private int readFailingStep(int lastStep) throws CexException {
         WordCursor words = fields.read("diverge");
         Word step = words.next();
@@ -238,7 +222,6 @@ public final class CexParser {
         return failingStep;
     }
 
-    /** Reads the {@code harm} field, which must name the last step. */
     private Harm readHarm(int lastStep) throws CexException {
         Word phrase = fields.read("harm").restAsPhrase();
         Matcher parts = HARM.matcher(phrase.text());

@@ -13,30 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * Prints the text of a counterexample file; {@link CexParser} shows an example. The file has three sections. The header
- * names the implementation under test and the machine. The steps follow. The footer says where the implementation went
- * wrong, and what harm that does.
- *
- * <p>The columns of the steps have fixed widths, so changing a step gives a one-line diff. Text wider than
- * {@link CexLimits#WRAP_WIDTH} continues on an indented line.
- */
+/** Prints a counterexample file. Its columns have fixed widths, so changing a step gives a one-line diff. */
 public final class CexPrinter {
     static final int VERSION = 2;
 
-    /** The line that ends each section of a file. */
     static final String SECTION_SEPARATOR = "---";
 
     private static final int OP_NAME_WIDTH = 21;
     private static final int ARGUMENTS_WIDTH = 34;
     private static final String CONTINUATION_INDENT = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
 
-    /**
-     * Where the parts of a printed file are. Lines are counted from 1.
-     *
-     * @param steps the first line of each step; a long step takes several lines
-     * @param divergence the line that says at which step the implementation went wrong
-     */
+    /** The first line of each step, and the line of the {@code diverge} field, counted from 1. */
     public record LineNumbers(List<Integer> steps, int divergence) {}
 
     private final List<String> lines = new ArrayList<>();
@@ -49,7 +36,6 @@ public final class CexPrinter {
         return String.join("\n", printerWithTextOf(cex).lines) + "\n";
     }
 
-    /** Returns the lines on which the counterexample's file has its steps and its divergence. */
     public static LineNumbers lineNumbers(Counterexample cex) {
         CexPrinter printer = printerWithTextOf(cex);
         return new LineNumbers(List.copyOf(printer.stepLines), printer.divergenceLine);
@@ -82,7 +68,7 @@ public final class CexPrinter {
         printField("source", cex.source());
     }
 
-    /** Formats the machine's sizes, such as {@code mms=1 vas=2}. Optional sizes are left out at their defaults. */
+    /** Formats sizes as in {@code mms=1 vas=2}. Optional sizes are left out at their defaults. */
     public static String formatBounds(Bounds bounds) {
         List<String> words = new ArrayList<>(List.of(
                 "mms=" + bounds.mms(),
@@ -111,7 +97,7 @@ public final class CexPrinter {
         return String.join(" ", words);
     }
 
-    /** Formats the machine's options, such as {@code save=unmap}. Omits scrub, claim and cpu at their defaults. */
+    /** Formats options as in {@code save=unmap}. Omits scrub, claim and cpu at their defaults. */
     public static String formatProfile(Profile profile) {
         List<String> words = new ArrayList<>();
         words.add("save=" + ValueText.text(profile.save()));
@@ -129,7 +115,6 @@ public final class CexPrinter {
         return String.join(" ", words);
     }
 
-    /** Prints the description as comment lines, and then a line for each step. */
     private void printSteps(Counterexample cex) {
         for (String text : cex.description()) {
             printLine(text.isEmpty() ? "#" : "# " + text);
@@ -172,10 +157,6 @@ public final class CexPrinter {
         }
     }
 
-    /**
-     * Prints where the implementation differs from the specification. Each difference has a path, which names a part of
-     * the state, and that part's value on each side. The differences form a table if all its rows fit the width.
-     */
     private void printDifferences(List<Difference> differences) {
         int pathWidth = longest(differences, Difference::path);
         int specWidth = longest(differences, Difference::spec);
@@ -192,12 +173,10 @@ public final class CexPrinter {
         }
     }
 
-    /** Prints a wide difference with its path and two values on separate lines. */
     private void printOnSeparateLines(Difference difference) {
         printLine("  " + difference.path());
         for (String side : List.of("spec " + difference.spec(), "impl " + difference.impl())) {
             List<String> rows = CexTextWrapper.wrap("", side, CexLimits.WRAP_WIDTH - CexLimits.FIELD_NAME_WIDTH);
-            // The first row gets a short indentation, and any further rows a deeper one.
             printLine(CexLimits.COLUMN_INDENTATION + rows.get(0));
             rows.stream().skip(1).map(CONTINUATION_INDENT::concat).forEach(this::printLine);
         }

@@ -24,28 +24,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * # A maps v0 with PROT_MTE.
  * 1   mmap   mm=A va=v0 len=1 prot=rw mte=yes   = ok
  * </pre>
- *
- * <p>A separator line {@code ---} ends the section. Errors are made by {@code word.unexpected(expected)}, which points
- * at the word and says "found ..., expected ...".
  */
 public final class CexStepReader {
     private static final List<String> OPERATION_NAMES =
             Ops.KINDS.stream().map(OpKind::name).toList();
 
-    /** Every result that a step can have, by its text. */
     private static final Map<String, Result> RESULTS = resultsByText();
 
-    /** The sizes of the machine, which limit the values of arguments. */
     private final Bounds bounds;
 
-    /** Caches the legal values of each argument on this machine. */
     private final Map<OpKind.Arg, ArgumentValues> legalValuesByArg = new HashMap<>();
 
     CexStepReader(Bounds bounds) {
         this.bounds = bounds;
     }
 
-    /** Reads the lines of the description, and returns them without their "#". The first line must not be blank. */
     List<String> readDescription(LineCursor lines) throws CexException {
         List<String> description = new ArrayList<>();
         do {
@@ -63,7 +56,7 @@ public final class CexStepReader {
         return description;
     }
 
-    /** Reads a line that starts with "#". Returns the text after "# " as one word, so that an error can point at it. */
+    /** Returns the text after "# " as one word, so that an error can point at it. */
     private static Word readDescriptionLine(LineCursor lines) throws CexException {
         Line line = lines.next("a description");
         if (!line.text().startsWith("#")) {
@@ -73,7 +66,6 @@ public final class CexStepReader {
         return new Word(line, textStart, line.text().substring(textStart));
     }
 
-    /** Reads the steps, of which there must be at least one, and the separator after them. */
     List<Step> readSteps(LineCursor lines) throws CexException {
         List<Step> steps = new ArrayList<>();
         while (true) {
@@ -85,7 +77,6 @@ public final class CexStepReader {
         }
     }
 
-    /** Parses a step. Older versions of pagetwin wrote one operation differently, which {@link OldSteps} converts. */
     private Step parseStepOfAnyVersion(Line line, List<Step> earlierSteps) throws CexException {
         Line converted = OldSteps.inCurrentSyntax(line);
         Step step = parseStep(converted, earlierSteps.size() + 1);
@@ -121,7 +112,6 @@ public final class CexStepReader {
         return new Step(op, parseResult(words.restAsPhrase()));
     }
 
-    /** Reads the name of an operation, and then its arguments as {@code key=value} words. */
     private Op readOp(WordCursor words) throws CexException {
         OpKind kind = parseOpKind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
@@ -145,11 +135,7 @@ public final class CexStepReader {
         return new Raced(op, RaceReader.read(race, bounds));
     }
 
-    /**
-     * Looks up an operation by its name. The error suggests a similar name, if there is one.
-     *
-     * @throws CexException if the word names no operation
-     */
+    /** @throws CexException if the word names no operation */
     public static OpKind parseOpKind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
@@ -162,11 +148,7 @@ public final class CexStepReader {
         return kind;
     }
 
-    /**
-     * Parses the result of a step.
-     *
-     * @throws CexException if the text is not a result, such as {@code ok}
-     */
+    /** @throws CexException if the text is not a result, such as {@code ok} */
     public static Result parseResult(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
@@ -192,10 +174,7 @@ public final class CexStepReader {
         return byText;
     }
 
-    /**
-     * Whether these steps could be printed and then parsed again. Each argument must be legal on the machine, and a
-     * result that is a value must have one hexadecimal digit.
-     */
+    /** Whether these steps could be printed and parsed again. */
     static boolean canBeReadBack(Bounds bounds, List<Step> steps) {
         CexStepReader reader = new CexStepReader(bounds);
         return steps.stream()

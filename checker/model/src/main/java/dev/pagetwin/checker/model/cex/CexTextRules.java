@@ -8,14 +8,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Says which characters and names a counterexample file may contain, and converts other text to fit.
- * {@link CexParser} shows an example file. The parser and the constructor of {@link Counterexample} apply the same
- * rules, so that whatever is printed can be parsed again. {@link CexLimits} has the maximum lengths.
+ * The characters and names that a counterexample file may contain. The parser and the constructor of
+ * {@link Counterexample} share these rules, so that whatever is printed can be parsed again.
  */
 public final class CexTextRules {
-    /** A name in kebab case, such as {@code tiny-swap}. */
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
-    /** Like {@link #KEBAB}, but dots may also join the parts, as in {@code linux-6.12}. */
+    /** Dots may also join the parts, as in {@code linux-6.12}. */
     private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
 
     private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
@@ -31,11 +29,7 @@ public final class CexTextRules {
 
     private CexTextRules() {}
 
-    /**
-     * The text of a counterexample, step file or litmus test.
-     *
-     * @throws CexException if the input is too long, or is not text
-     */
+    /** @throws CexException if the input is too long, or is not text */
     public static String decode(String file, byte[] bytes) throws CexException {
         if (bytes.length > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(file, 1, 1, "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
@@ -54,11 +48,7 @@ public final class CexTextRules {
         }
     }
 
-    /**
-     * Cuts the comment off a line of a step file or litmus test.
-     *
-     * @throws CexException if the rest has a character that cannot be seen, such as a no-break space
-     */
+    /** @throws CexException if the rest has a character that cannot be seen, such as a no-break space */
     public static String withoutComment(String file, int lineNumber, String line) throws CexException {
         // An editor shows a new line after such a character, so what follows is no comment.
         boolean hasHiddenLine = HIDDEN_LINE.matcher(line).find();
@@ -93,15 +83,11 @@ public final class CexTextRules {
         return text.codePointCount(0, text.length());
     }
 
-    /** Whether this is a valid name: lower-case words and numbers, joined by hyphens. */
     static boolean isName(String text) {
         return text.length() <= CexLimits.MAX_NAME_LENGTH && KEBAB.matcher(text).matches();
     }
 
-    /**
-     * Whether this can name a design, which is an implementation under test. The name may contain a version, as in
-     * {@code linux-6.12}. Parameters may follow it, as in {@code tag-pool(8,true)}.
-     */
+    /** Accepts a version and parameters, as in {@code linux-6.12} and {@code tag-pool(8,true)}. */
     static boolean isDesignName(String text) {
         String name = DesignParameters.withoutParameters(text);
         boolean hasParameters = !name.equals(text);
@@ -110,12 +96,10 @@ public final class CexTextRules {
                 && (!hasParameters || DesignParameters.isList(DesignParameters.parameterListOf(text)));
     }
 
-    /** Whether this can be the name of a checked property, such as {@code NoLostTags}. */
     static boolean isPropertyName(String text) {
         return PROPERTY.matcher(text).matches();
     }
 
-    /** Whether a character is allowed: a space or a visible, non-control character. */
     static boolean isVisible(int codePoint) {
         return codePoint == ' '
                 || switch (Character.getType(codePoint)) {
@@ -129,26 +113,15 @@ public final class CexTextRules {
                 };
     }
 
-    /**
-     * Whether this is valid free text, such as a title. It must be non-empty, have only visible characters, and have no
-     * leading, trailing or double spaces.
-     */
     static boolean isFreeText(String text, int maxLength) {
         return isDescriptionLine(text, maxLength) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
 
-    /**
-     * Whether this is a valid line of the description, which is the block of comment lines above the steps. The line
-     * must have only visible characters, and no trailing space. It may be empty or indented.
-     */
     static boolean isDescriptionLine(String text, int maxLength) {
         return length(text) <= maxLength && text.codePoints().allMatch(CexTextRules::isVisible) && !text.endsWith(" ");
     }
 
-    /**
-     * Whether this is a valid column in the table that shows how the implementation differs from the specification. A
-     * column must be ASCII. It must have no double spaces, since double spaces separate the columns.
-     */
+    /** A column of a difference must be ASCII, without double spaces, since those separate the columns. */
     static boolean isColumn(String text, int maxLength) {
         return isFreeText(text, maxLength) && isAscii(text);
     }
@@ -157,22 +130,17 @@ public final class CexTextRules {
         return text.chars().allMatch(c -> c < 128);
     }
 
-    /** The text with a question mark for everything that is not visible. */
     public static String printable(String text) {
         StringBuilder out = new StringBuilder();
         text.codePoints().forEach(c -> out.appendCodePoint(isVisible(c) ? c : '?'));
         return out.toString();
     }
 
-    /** Whether this can be the name of a preset, a machine configuration such as {@code tag-storage+migration}. */
     static boolean isPresetName(String text) {
         return isName(text.replace('+', '-'));
     }
 
-    /**
-     * Converts the name of a design, class or preset to kebab case, and cuts it to {@code maxLength} characters.
-     * Returns "design" if nothing is left of the name.
-     */
+    /** Returns "design" if nothing is left of the name. */
     public static String toKebabCase(String text, int maxLength) {
         // For example, "TagPool_2" becomes "Tag-Pool_2", then "tag-pool_2", and then "tag-pool-2".
         String splitAtCapitals = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-");
@@ -180,7 +148,6 @@ public final class CexTextRules {
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z0-9]+", "-")
                 .replaceAll("^-", "");
-        // Cut the name, and drop a hyphen that is left at its end.
         String name = words.substring(0, Math.min(words.length(), maxLength)).replaceAll("-$", "");
         return name.isEmpty() ? "design" : name;
     }

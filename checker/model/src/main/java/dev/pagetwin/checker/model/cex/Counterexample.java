@@ -17,22 +17,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A counterexample: a sequence of steps after which a design (the implementation under test) differs from the
- * specification, or fails another check. This record is the content of a {@code .cex} file; {@link CexParser} shows an
- * example. The constructor checks that every field fits the format, so printing and parsing give the same record back.
- *
- * <p>The first failure is the <em>divergence</em>. It is often internal, and a program notices it only later. For
- * example, step 5 forgets to save a page's tags, and the program reads a wrong tag at step 8. Then {@code steps} holds
- * the steps 1 to 5. The {@link Impact} holds the steps 6 to 8, and the {@link Harm}: the tags are lost.
+ * The content of a {@code .cex} file. The constructor checks that every field fits the format, so printing and parsing
+ * give the same record back. A program often notices the divergence only later: {@code impact} holds those steps.
  *
  * @param id the file name without its extension, in kebab case
- * @param title a one-sentence description of the bug
- * @param design the design under test
- * @param bug the id of the seeded bug, a bug that was planted in the design to test the checker; null if the unmodified
- *     design fails
+ * @param bug the id of the seeded bug, or null if the unmodified design fails
  * @param preset the named configuration that the bounds came from; later searches take their operations from it
- * @param bounds the sizes and settings of the modelled machine
- * @param compare how strictly the design is compared with the specification after each step
  * @param minimal the number of steps, and what is known about whether a shorter counterexample exists
  * @param source where the steps came from, such as "seed 1" or "hand-written steps"
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
@@ -57,12 +47,7 @@ public record Counterexample(
         @Nullable Impact impact,
         String why) {
 
-    /**
-     * One step.
-     *
-     * @param op the operation
-     * @param result the specification's result
-     */
+    /** An operation and the specification's result. */
     public record Step(Op op, Result result) {
         public boolean wasInVain() {
             return result instanceof Result.Failed || result instanceof Result.Rejected;
@@ -74,17 +59,13 @@ public record Counterexample(
      *
      * @param steps the steps after the divergence that lead to the harm; often none. Their results are what the
      *     specification gives when it continues from the implementation's wrong state.
-     * @param harm the harm after the last step, such as lost tags
      */
     public record Impact(List<Step> steps, Harm harm) {
         public Impact {
             steps = List.copyOf(steps);
         }
 
-        /**
-         * The impact without further steps: the harm that the failing step does, or else the harm that could follow
-         * from the wrong state. Returns null if neither is known.
-         */
+        /** The harm that the failing step does, or else that could follow from the wrong state. Null if unknown. */
         public static @Nullable Impact atFailingStep(Counterexample cex, Design design) {
             Impact immediate = afterFurtherSteps(cex, design, /* ops= */ List.of());
             if (immediate != null) {
@@ -94,7 +75,7 @@ public record Counterexample(
             return risk == null ? null : new Impact(List.of(), risk);
         }
 
-        /** Runs the counterexample and then {@code ops}, until the first harm. Returns null if no harm is found. */
+        /** Runs the counterexample and then {@code ops}, until the first harm. Null if there is none. */
         public static @Nullable Impact afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
             RunPastDivergence run = RunPastDivergence.replayUntilHarm(cex.bounds(), design, cex.compare(), cex.ops());
             if (run == null) {
@@ -118,7 +99,6 @@ public record Counterexample(
             return harm == null ? null : new Impact(taken, harm);
         }
 
-        /** Runs these steps again, and returns the impact that they have now. Returns null if no harm is found. */
         @Nullable
         Impact replay(Counterexample cex, Design design) {
             List<Op> ops = steps.stream().map(Step::op).toList();
@@ -143,11 +123,7 @@ public record Counterexample(
         CounterexampleValidator.checkDivergence(divergence, steps.size());
     }
 
-    /**
-     * Creates a counterexample from a failing run, with a generated title and no explanation.
-     *
-     * @throws IllegalArgumentException if the run did not diverge
-     */
+    /** @throws IllegalArgumentException if the run did not diverge */
     public static Counterexample ofFailingRun(
             String id,
             String design,
@@ -179,14 +155,11 @@ public record Counterexample(
                 /* why= */ "");
     }
 
-    /** Whether the counterexample still has its generated title, which only repeats the failure. */
     public boolean isUntitled() {
-        // A generated title is the divergence's summary, which starts with the kind of failure and " at step ". The
-        // title is free text that a user may edit in the file, and no other field says whether that has happened.
+        // A user may edit the title, and no other field says whether that has happened.
         return title.startsWith(divergence.failure().verdict() + " at step ");
     }
 
-    /** The steps of a run, with the specification's results. */
     public static List<Step> stepsOf(Run run) {
         List<Step> steps = new ArrayList<>();
         for (int i = 0; i < run.ops().size(); i++) {
@@ -195,12 +168,10 @@ public record Counterexample(
         return steps;
     }
 
-    /** The operations of the steps up to the divergence, without their results. */
     public List<Op> ops() {
         return steps.stream().map(Step::op).toList();
     }
 
-    /** A copy with another id and title. */
     public Counterexample withIdAndTitle(String newId, String newTitle) {
         return with(copy -> {
             copy.id = newId;
@@ -222,17 +193,14 @@ public record Counterexample(
                 : Stream.concat(steps.stream(), impact.steps().stream()).toList();
     }
 
-    /** The operations of {@link #allSteps}. */
     public List<Op> allOps() {
         return allSteps().stream().map(Step::op).toList();
     }
 
-    /** A copy with this impact on a program. */
     public Counterexample withImpact(@Nullable Impact value) {
         return with(copy -> copy.impact = value);
     }
 
-    /** A copy with this description and root cause. */
     public Counterexample withDescription(List<String> newDescription, String newWhy) {
         return with(copy -> {
             copy.description = newDescription;
@@ -245,19 +213,16 @@ public record Counterexample(
         return with(copy -> copy.bug = value);
     }
 
-    /** A copy with this {@code minimal} field. */
     public Counterexample withMinimal(Minimal value) {
         return with(copy -> copy.minimal = value);
     }
 
-    /** A copy with this {@code source} field. */
     public Counterexample withSource(String value) {
         return with(copy -> copy.source = value);
     }
 
     /**
-     * Returns a copy that knows which source line has thrown the exception. A file does not record that line, so it is
-     * taken from a replay. Returns this counterexample if the replay has not failed as recorded.
+     * A file does not record which line has thrown, so take it from a replay that has failed as recorded.
      *
      * @param replayed the failure of the replay, or null if it has passed
      */
@@ -270,8 +235,7 @@ public record Counterexample(
     }
 
     /**
-     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link Impact}, since the old impact
-     * belongs to the old steps.
+     * The copy has no {@link Impact}, since the old impact belongs to the old steps.
      *
      * @throws IllegalArgumentException if the run did not diverge
      */
@@ -288,7 +252,6 @@ public record Counterexample(
         });
     }
 
-    /** Returns a changed copy. {@code change} edits a mutable {@link Copy}, from which the new record is then made. */
     private Counterexample with(Consumer<Copy> change) {
         Copy copy = new Copy();
         change.accept(copy);
@@ -309,7 +272,6 @@ public record Counterexample(
                 copy.why);
     }
 
-    /** A mutable holder for the components that a copy may change. Each field starts with this record's value. */
     private final class Copy {
         private String id = Counterexample.this.id;
         private String title = Counterexample.this.title;

@@ -6,16 +6,12 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.stream.Collectors;
 
-/**
- * Generates the id and the title of a {@link Counterexample} that a search has found, and that nobody has named yet.
- */
 final class CounterexampleNames {
     private static final int DIGEST_LENGTH = 8;
     private static final String ELLIPSIS = "...";
 
     private CounterexampleNames() {}
 
-    /** Returns the summary of the failure, cut to the maximum length of a field. */
     static String generateTitle(Divergence divergence) {
         String summary = divergence.summary();
         if (summary.length() <= CexLimits.MAX_VALUE_LENGTH) {
@@ -25,10 +21,7 @@ final class CounterexampleNames {
         return start.strip() + ELLIPSIS;
     }
 
-    /**
-     * Returns an id that consists of the design, the failing operation, and a digest of the machine and the steps, such
-     * as {@code mte-unuse-3af631fe}. Different runs thus almost certainly get different file names.
-     */
+    /** An id such as {@code mte-unuse-3af631fe}. The digest gives different runs different file names. */
     static String generateId(Counterexample cex) {
         String digest = Digest.of(
                 cex.design(),

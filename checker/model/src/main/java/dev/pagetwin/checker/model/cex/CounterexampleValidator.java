@@ -7,10 +7,7 @@ import dev.pagetwin.spec.Bounds;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Checks, for the constructor of {@link Counterexample}, that each component can be written to a file and parsed again.
- * Each method throws an {@link IllegalArgumentException} that names the first invalid field of the file.
- */
+/** Checks that each component of a {@link Counterexample} can be written to a file and parsed again. */
 final class CounterexampleValidator {
     private CounterexampleValidator() {}
 
@@ -40,12 +37,6 @@ final class CounterexampleValidator {
         }
     }
 
-    /**
-     * Checks the steps up to the failure, and then the optional {@code impact}.
-     *
-     * @param bounds the machine's sizes, which limit the arguments of the steps
-     * @param impact the harm that a program would notice, and any further steps that lead to it; or null
-     */
     static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact impact) {
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
         requireValid("steps", steps.toString(), CexStepReader.canBeReadBack(bounds, steps));
@@ -56,7 +47,6 @@ final class CounterexampleValidator {
         }
     }
 
-    /** Checks that the failure is at the last step, and that the field "breaks" can list the violated properties. */
     static void checkDivergence(Divergence divergence, int lastStep) {
         requireValid("step", "step " + divergence.step(), divergence.step() == lastStep);
         String breaks = String.join(", ", divergence.broken());

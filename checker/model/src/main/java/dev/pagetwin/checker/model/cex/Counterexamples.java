@@ -12,33 +12,23 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.List;
 
-/**
- * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their
- * format. Reading also accepts an email that quotes or attaches such a file. This class also locates the
- * <em>committed</em> counterexamples, which are the files in the project's {@code counterexamples} directory.
- */
+/** Reads and writes counterexample files, in the format of {@link CexParser}. A file may come inside a mail. */
 public final class Counterexamples {
-    /** The file name extension. */
     public static final String EXTENSION = ".cex";
 
-    /** The size limit of a file. */
     public static final int MAX_BYTES = CexLimits.MAX_FILE_BYTES;
 
-    /** The error of a command that takes one counterexample, and has got several. */
     public static final String ONLY_ONE =
             "found a second counterexample, expected one; replay runs them all, or save one in a file of its own";
 
     private Counterexamples() {}
 
-    /** Returns the text of the file in its <em>canonical</em> form, with the standard spacing and wrapping. */
+    /** The canonical text, with the standard spacing and wrapping. */
     public static String print(Counterexample cex) {
         return CexPrinter.print(cex);
     }
 
     /**
-     * Parses a counterexample file, or an email that contains one.
-     *
-     * @param file the name to use in errors
      * @throws CexException if the text holds no valid counterexample, several different ones, or one that is too long
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
@@ -58,11 +48,7 @@ public final class Counterexamples {
         return first;
     }
 
-    /**
-     * Parses one of the counterexamples in a file.
-     *
-     * @throws CexException if it is malformed or too long
-     */
+    /** @throws CexException if it is malformed or too long */
     public static Counterexample parse(CexExcerpt excerpt) throws CexException {
         Counterexample cex = parseAsWrittenOrRejoined(excerpt);
         // Printing pads the columns, so a file can grow when it is saved again. A few lines fit even at full length,
@@ -73,11 +59,7 @@ public final class Counterexamples {
         return cex;
     }
 
-    /**
-     * Parses a counterexample from a string.
-     *
-     * @throws CexException if the text holds no valid counterexample, or one that is too long
-     */
+    /** @throws CexException if the text holds no valid counterexample, or one that is too long */
     public static Counterexample parse(String file, String text) throws CexException {
         return parse(file, text.getBytes(StandardCharsets.UTF_8));
     }
@@ -119,8 +101,6 @@ public final class Counterexamples {
     }
 
     /**
-     * Parses a counterexample file.
-     *
      * @throws IOException if the file cannot be read
      * @throws CexException if the file is malformed or too long
      */
@@ -129,8 +109,6 @@ public final class Counterexamples {
     }
 
     /**
-     * Like {@link #load}, but also returns the file's name and text.
-     *
      * @throws IOException if the file cannot be read
      * @throws CexException if the file is malformed or too long
      */
@@ -141,9 +119,6 @@ public final class Counterexamples {
     }
 
     /**
-     * Parses a stream.
-     *
-     * @param name the name to use in errors
      * @throws IOException if the stream cannot be read
      * @throws CexException if the text is malformed or too long
      */
@@ -158,9 +133,8 @@ public final class Counterexamples {
     }
 
     /**
-     * Returns the directory of the committed counterexamples. If the system property {@code pagetwin.root} is set, this
-     * is {@code counterexamples} below that root. Otherwise it is {@code ./counterexamples}. If that does not exist, it
-     * is the copy that is bundled in the jar.
+     * {@code counterexamples} below the property {@code pagetwin.root} if set, else {@code ./counterexamples}, else the
+     * jar's copy.
      */
     public static Path directory() {
         String root = System.getProperty("pagetwin.root");
@@ -176,10 +150,7 @@ public final class Counterexamples {
         return Bundled.DIRECTORY;
     }
 
-    /**
-     * Holds the directory of the counterexamples in the jar, or beside the class files if there is no jar. This is a
-     * class of its own, so that the jar is opened only when the directory is first needed.
-     */
+    /** A class of its own, so that the jar is opened only when the directory is first needed. */
     private static final class Bundled {
         static final Path DIRECTORY = locate();
 

@@ -9,19 +9,13 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Converts between a design (an implementation under test) and the {@code design} field of a counterexample file. The
- * field holds the design's name in kebab case, followed by any parameters, as in {@code tag-pool(8,true)}.
- *
- * <p>There are three kinds of design: built-in designs ({@link Designs}), sample classes of pagetwin's own test suite
- * ({@link SuiteDesigns}), and a user's classes. The first two kinds can be loaded from the field alone.
+ * Converts between a design and the {@code design} field: its name in kebab case and any parameters, as in
+ * {@code tag-pool(8,true)}. Only built-in designs and {@link SuiteDesigns} can be loaded from the field alone.
  */
 public final class DesignField {
     private DesignField() {}
 
-    /**
-     * Returns the field for this design. If a user's class has the same name as a built-in or sample design, the field
-     * gets the prefix {@code my-}. Otherwise a replay of the file would load the wrong design.
-     */
+    /** A user's class named like a built-in or sample design gets {@code my-}, or a replay would load the wrong one. */
     public static String of(Design design) {
         String className = DesignParameters.withoutParameters(design.name());
         String parameters = DesignParameters.parameterListOf(design.name());
@@ -35,7 +29,7 @@ public final class DesignField {
     }
 
     /**
-     * Returns the built-in or sample design that a field names. Returns null for a user's design.
+     * Returns null for a user's design.
      *
      * @throws BadInput if the design cannot take the field's parameters
      */
@@ -48,7 +42,6 @@ public final class DesignField {
         return hooks == null ? null : SuiteDesigns.load(hooks, DesignParameters.parameterListOf(field));
     }
 
-    /** The class of the sample design that a field names, or null. */
     private static @Nullable Class<? extends DesignHooks> suiteClass(String field) {
         String name = DesignParameters.withoutParameters(field);
         for (Class<? extends DesignHooks> hooks : SuiteDesigns.CLASSES) {
@@ -61,8 +54,7 @@ public final class DesignField {
     }
 
     /**
-     * Refuses to replay a counterexample on its own design class with different parameters. The replay might pass only
-     * because the parameters differ, and so suggest that the bug is fixed. A replay on another class is always allowed.
+     * A replay on the same class with other parameters might pass, and so suggest that the bug is fixed.
      *
      * @throws BadInput if the file was recorded on this design with other parameters
      */

@@ -34,9 +34,6 @@ final class DifferenceReader {
         return new Difference(path, spec, impl);
     }
 
-    /**
-     * Reads a column that begins with {@code side}, which is "spec" or "impl", and returns the value after that word.
-     */
     private static String parseLabelledValue(List<Word> columns, int index, String side, Line line)
             throws CexException {
         Word word = index < columns.size() ? columns.get(index) : line.endOfLine();

@@ -4,51 +4,30 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * A cursor over the lines of a counterexample file, for the {@link CexParser}. A long line may be wrapped, and then
- * continues on indented lines. This class calls each physical line a {@link Row}. {@link #next} joins a row and its
- * continuations, so these two rows become one {@link Line}:
- *
- * <pre>
- * title    mprotect without PROT_MTE
- *          clears VM_MTE
- * </pre>
- *
- * <p>The cursor rejects invisible characters.
- */
+/** A cursor that joins each physical line with its indented continuations. It rejects invisible characters. */
 final class LineCursor {
     private final String file;
 
-    /** The physical lines. The last row is empty, and stands for the end of the file. */
+    /** The last row is empty, and stands for the end of the file. */
     private final List<Row> rows;
 
-    /** The index of the next row to read. */
     private int nextRow;
 
     /**
-     * A physical line.
-     *
-     * @param number the line number, from 1
-     * @param charactersCut the number of characters that were cut from its start, such as an email's quote marks
+     * A physical line, numbered from 1. {@code charactersCut} were cut from its start, such as a mail's quote marks.
      */
     record Row(String text, int number, int charactersCut) {}
 
-    /** @param file the name to use in errors */
     LineCursor(String file, List<Row> found) {
         this.file = file;
         this.rows = new ArrayList<>(found);
         rows.add(new Row("", found.isEmpty() ? 1 : found.getLast().number() + 1, /* charactersCut= */ 0));
     }
 
-    /**
-     * Reads the next row, and joins it with the rows that continue it. Those are indented by at least 4 spaces.
-     *
-     * @param expected what the caller expects to read, for the error if the file has ended
-     */
+    /** Joins the next row with its continuations, which are indented by at least 4 spaces. */
     Line next(String expected) throws CexException {
         Row first = takeRow(expected);
         StringBuilder text = new StringBuilder(first.text());
-        // A piece maps a part of the joined text back to its place in the file, for error messages.
         List<Line.Piece> pieces = new ArrayList<>();
         pieces.add(new Line.Piece(/* offset= */ 0, first.number(), first.charactersCut()));
         while (nextStartsWith(CexLimits.COLUMN_INDENTATION)) {
@@ -64,10 +43,7 @@ final class LineCursor {
         return line;
     }
 
-    /**
-     * The spaces that replace a line break. A row indented by 9 or more continues wrapped text, so one space is enough.
-     * A row indented by 4 to 8 holds the next column of a table, and columns must stay several spaces apart.
-     */
+    /** An indentation of 9 or more continues text. One of 4 to 8 starts a column, which needs a wider gap. */
     private static String gapBeforeContinuation(int indentation) {
         return indentation >= CexLimits.FIELD_NAME_WIDTH ? " " : "   ";
     }
@@ -97,24 +73,20 @@ final class LineCursor {
         return nextRow == rows.size() - 1;
     }
 
-    /** A single row as a {@link Line}, which can make errors that point into it. */
     private Line asLine(Row row) {
         return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.charactersCut())));
     }
 
-    /** Whether the next line has this prefix. */
     boolean nextStartsWith(String prefix) {
         return rows.get(nextRow).text().startsWith(prefix);
     }
 
-    /** Whether a row before the next {@code ---} separator starts with this field name, such as "title". */
     boolean hasField(String name) {
         return rows.subList(nextRow, rows.size()).stream()
                 .takeWhile(row -> !row.text().equals(CexPrinter.SECTION_SEPARATOR))
                 .anyMatch(row -> row.text().startsWith(name + " "));
     }
 
-    /** Requires the end of the file. */
     void requireEndOfFile() throws CexException {
         Line line = asLine(rows.get(nextRow));
         if (!isAtLastRow()) {

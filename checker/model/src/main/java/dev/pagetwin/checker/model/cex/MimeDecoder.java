@@ -21,15 +21,9 @@ import org.apache.james.mime4j.util.CharsetUtil;
 import org.apache.james.mime4j.util.MimeUtil;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Extracts the text of a mail or an mbox, so that a counterexample can be read straight from a mail. Each body and
- * attachment is decoded as its MIME headers declare.
- */
+/** Extracts the text of a mail or an mbox, so that a counterexample can be read straight from it. */
 final class MimeDecoder {
-    /**
-     * A mail starts with an mbox separator ("From ") or a header field ("Subject:"). We test for this ourselves,
-     * because the MIME library, mime4j, would accept any text as headers.
-     */
+    /** An mbox separator or a header field. Tested here, because mime4j would accept any text as headers. */
     private static final Pattern MAIL_START = Pattern.compile("From |[\\w-]++:");
 
     /** The line before each mail of an mbox, such as {@code From alice@example.org Mon Sep 17 00:00:00 2001}. */
@@ -49,10 +43,8 @@ final class MimeDecoder {
     }
 
     /**
-     * The text of each part, in order. Input that needs no decoding is returned whole, so that the line numbers in
-     * errors match the user's file.
+     * Input that needs no decoding is returned whole, so that the line numbers in errors match the user's file.
      *
-     * @param file the name to use in errors
      * @throws CexException if the mail's MIME parts are malformed or nested too deeply, or mime4j is missing
      */
     static List<String> decode(String file, byte[] bytes) throws CexException {
@@ -68,14 +60,10 @@ final class MimeDecoder {
         }
     }
 
-    /**
-     * The code that needs mime4j. That library is optional, and may be missing from the class path. As this is a
-     * separate class, the outer class still loads without the library.
-     */
+    /** A class of its own, so that the outer class loads without the optional mime4j. */
     private static final class Mails {
         private final String file;
         private final List<String> parts = new ArrayList<>();
-        /** Whether the mail has nested parts, a transfer encoding or a charset other than UTF-8. */
         private boolean needsDecoding;
 
         /** The name of the current part, if it is that of a test. */
@@ -115,7 +103,6 @@ final class MimeDecoder {
                     throw new CexException(
                             file, 1, 1, "this mail nests its MIME parts over " + MAX_DEPTH + " levels deep");
                 }
-                // Depth 1 is the mail itself. Anything deeper is a nested part.
                 needsDecoding |= depth > 1;
             }
         }

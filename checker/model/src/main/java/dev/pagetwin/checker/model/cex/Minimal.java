@@ -5,14 +5,11 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@code minimal} field of a counterexample: how many steps it has, and what is known about shorter ones.
+ * The {@code minimal} field: a counterexample's length, and what is known about shorter ones.
  *
- * @param steps the length after shrinking
  * @param from the length before shrinking, or null if it was not shrunk, or if shrinking made it longer
- * @param claim the guarantee
  */
 public record Minimal(int steps, @Nullable Integer from, Claim claim) {
-    /** The strength of the minimality guarantee. */
     public enum Claim {
         /** Exhaustive search found no shorter counterexample. */
         SHORTEST("shortest possible"),
@@ -30,7 +27,7 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         }
     }
 
-    /** Matches the field. The groups are the steps, the optional steps before shrinking, and the claim. */
+    /** The groups are the steps, the optional steps before shrinking, and the claim. */
     private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,8})(?: of ([1-9]\\d{0,8}))? steps?, (.+)");
 
     /** @throws IllegalArgumentException if {@code steps} is below 1 or above {@code from} */
@@ -49,7 +46,6 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         return steps + " of " + original + (original == 1 ? " step, " : " steps, ") + claim.text;
     }
 
-    /** Parses the output of {@link #text}; null if malformed. */
     static @Nullable Minimal parse(String text) {
         Matcher parts = FORM.matcher(text);
         if (!parts.matches()) {
@@ -69,7 +65,6 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         return Integer.parseInt(String.valueOf(digits));
     }
 
-    /** Builds the record if the numbers agree and it prints as exactly the given text. Otherwise returns null. */
     private static @Nullable Minimal ifPrintsAs(int steps, @Nullable Integer from, Claim claim, String text) {
         if (from != null && from < steps) {
             return null;

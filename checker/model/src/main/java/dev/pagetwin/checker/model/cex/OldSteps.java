@@ -10,9 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keeps counterexample files of earlier versions readable. They have one step that no longer exists:
- * {@code large.writeback-fails ... at=N}, which says that saving the tags of the folio's page N fails. It becomes
- * {@code reclaim.writeback ... tagalloc=fails-from-K}, which counts allocations instead of pages.
+ * Converts the old step {@code large.writeback-fails ... at=N} to {@code reclaim.writeback ... tagalloc=fails-from-K},
+ * which counts allocations instead of pages.
  */
 public final class OldSteps {
     /** The argument {@code at} was the page of the folio, from 0, whose allocation fails. */
@@ -21,7 +20,6 @@ public final class OldSteps {
 
     private OldSteps() {}
 
-    /** The line of a step as this version writes it. */
     public static Line inCurrentSyntax(Line line) {
         Matcher old = WRITEBACK_FAILS.matcher(line.text());
         if (!old.find()) {

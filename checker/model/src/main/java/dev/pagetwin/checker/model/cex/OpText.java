@@ -13,13 +13,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Formats an operation, which is one kernel step with its arguments, for counterexample files and reports. {@link #of}
- * gives the form that files use, {@link #brief} a shorter form, and {@link #phrase} a description in words.
- *
- * <p>A {@link Raced} operation wraps another operation, and adds what a second CPU does in the middle of it. That race
- * is printed as a last argument, {@code race=}.
- */
+/** Formats an operation for counterexample files and reports. */
 public final class OpText {
     private OpText() {}
 
@@ -36,12 +30,10 @@ public final class OpText {
         return (Ops.kindOf(op).name() + " " + briefArgs(op)).strip();
     }
 
-    /** The arguments that {@link #brief} prints. */
     public static String briefArgs(Op op) {
         return args(op, arg -> !isUneventful(arg, op));
     }
 
-    /** Whether the argument could make an allocation fail or another task interfere, but does not do so here. */
     private static boolean isUneventful(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         boolean isInterferenceFlag = arg.name().equals("busy") || arg.name().equals("races");
@@ -49,12 +41,10 @@ public final class OpText {
         return isSuccessfulAllocation || (isInterferenceFlag && Boolean.FALSE.equals(value));
     }
 
-    /** The arguments alone. */
     public static String args(Op op) {
         return args(op, _ -> true);
     }
 
-    /** The wanted arguments as {@code name=value}, except those that have their default value. */
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
             String raceArgument = Raced.ARGUMENT + "=" + raced.race().text();
@@ -73,10 +63,7 @@ public final class OpText {
         return defaultValue != null && defaultValue.equals(arg.of(op));
     }
 
-    /**
-     * The printed arguments that identify something, such as process A or page p0, in the order of {@link #args}. The
-     * argument {@code race=} is ignored.
-     */
+    /** In the order of {@link #args}. The argument {@code race=} is ignored. */
     public static List<Id> ids(Op op) {
         List<Id> ids = new ArrayList<>();
         Op withoutRace = Raced.withoutRace(op);
@@ -88,7 +75,6 @@ public final class OpText {
         return ids;
     }
 
-    /** Formats an argument: tags and data as a hexadecimal digit, others with {@link ValueText}. */
     public static String value(OpKind.Arg arg, @Nullable Object value) {
         boolean isHexDigit = arg.name().equals("tag") || arg.name().equals("data");
         return isHexDigit && value instanceof Integer n ? Integer.toHexString(n) : ValueText.text(value);
@@ -97,7 +83,6 @@ public final class OpText {
     /** What the operation does, such as "swapoff swaps in v0 of A". */
     public static String phrase(Op op) {
         OpKind kind = Ops.kindOf(op);
-        // A template with placeholders for the arguments, such as {va} and {mm}.
         String text = kind.text();
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));

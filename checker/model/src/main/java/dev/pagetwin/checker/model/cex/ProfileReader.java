@@ -9,33 +9,22 @@ import dev.pagetwin.spec.id.Cpu;
 import java.util.List;
 
 /**
- * Parses the {@code profile} line of a counterexample, which says how the modelled kernel and hardware behave:
+ * Parses a {@code profile} line:
  *
  * <pre>
  * profile  save=writeback slotcache=on device=sync
  * </pre>
  *
- * <p>A file of hand-written steps can have the same line. The keys are:
- *
- * <ul>
- *   <li>{@code save}: at which point of swap-out the tags are saved;
- *   <li>{@code slotcache}: whether the swap slot cache is on;
- *   <li>{@code device}: whether the swap device is synchronous;
- *   <li>{@code scrub}: whether zeroing a page always zeroes its tags too;
- *   <li>{@code claim}: when RAM is reserved for tags, on a machine that also lends that RAM to programs;
- *   <li>{@code cpu}: the kind of CPU.
- * </ul>
- *
- * <p>The last three are left out if they have their default values.
+ * <p>The keys {@code scrub}, {@code claim} and {@code cpu} may follow. They are left out at their defaults.
  */
 public final class ProfileReader {
-    /** The keys, in the order in which they must come. */
+    /** In the order in which they must come. */
     public static final List<String> KEYS = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
 
     private ProfileReader() {}
 
     /**
-     * Parses the {@code key=value} words of the line. The caller has read the word "profile".
+     * The caller has read the word "profile".
      *
      * @throws CexException if a setting is missing or malformed
      */
@@ -85,7 +74,6 @@ public final class ProfileReader {
         return CexFieldReader.parseChoice(nextValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
     }
 
-    /** Reads the next word, which must be {@code key=value}, and returns the value. */
     private static Word nextValue(WordCursor words, String key) throws CexException {
         return words.nextValue(KEYS, KEYS.indexOf(key));
     }

@@ -12,8 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses the argument {@code race=}, which any step of a counterexample file may have. It says what another CPU does in
- * the middle of the step. There are two forms:
+ * Parses {@code race=}, which says what another CPU does in the middle of a step:
  *
  * <ul>
  *   <li>{@code store:A:v1:write2}: process A stores to virtual page v1, just before the step writes that page's PTE for
@@ -31,12 +30,7 @@ public final class RaceReader {
 
     private RaceReader() {}
 
-    /**
-     * Parses the value after {@code race=}.
-     *
-     * @param bounds the sizes of the machine
-     * @throws CexException if the word has neither form, or describes a race that this machine cannot have
-     */
+    /** @throws CexException if the word has neither form, or describes a race that this machine cannot have */
     public static Race read(Word word, Bounds bounds) throws CexException {
         Matcher lock = LOCK_RACE.matcher(word.text());
         if (lock.matches()) {
@@ -61,7 +55,7 @@ public final class RaceReader {
         return new PteRace(access, MmId.of(mm), Va.of(va), isBeforeWrite, accessNumber);
     }
 
-    /** Returns the text of a group, which is never null since the patterns have no optional group. */
+    /** Never null, since the patterns have no optional group. */
     private static String group(Matcher parts, int number) {
         return String.valueOf(parts.group(number));
     }

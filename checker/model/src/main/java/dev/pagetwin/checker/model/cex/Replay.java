@@ -17,21 +17,15 @@ import java.util.Objects;
 /**
  * Verifies that what a counterexample file records still happens.
  *
- * <p>The file records steps that fail on a buggy <em>design</em>, a variant of the implementation. The
- * <em>divergence</em> is the first step at which the design departs from the specification. The file may also record
- * the <em>harm</em>, which is the effect that a program would see, and further steps that lead to that harm. There are
- * three checks:
+ * <p>There are three checks:
  *
  * <ol>
  *   <li>On the buggy design, the steps give the recorded results, divergence and harm.
  *   <li>On the <em>reference</em> design, which has no bug, the steps pass.
  *   <li>The counterexample is minimal: without any one step, the failure is gone. Hand-chosen steps are exempt.
  * </ol>
- *
- * <p>Each mismatch is a <em>finding</em>, a sentence for the user. {@link Reproduction} is a more lenient test.
  */
 public final class Replay {
-    /** Runs operations until the first divergence, like {@code Run.of}. */
     @FunctionalInterface
     public interface Runner {
         Run run(Bounds bounds, Design design, Compare compare, List<Op> ops);
@@ -39,17 +33,12 @@ public final class Replay {
 
     private final Runner runner;
 
-    /** Replays with the given runner. */
     public Replay(Runner runner) {
         this.runner = runner;
     }
 
     /**
-     * Runs the three checks, and returns the findings. For check 3, a shorter run still fails if it has the recorded
-     * {@link FailureIdentity}, and violates all the recorded properties.
-     *
-     * @param buggy the design that should fail
-     * @param reference the design that should pass
+     * For check 3, a shorter run still fails if it has the recorded {@link FailureIdentity} and violated properties.
      */
     public List<String> findings(Counterexample cex, Design buggy, Design reference) {
         Divergence recorded = cex.divergence();
@@ -57,11 +46,7 @@ public final class Replay {
         return findings(cex, buggy, reference, sameFailure);
     }
 
-    /**
-     * Like the method above, but the caller says what counts as the same failure in check 3.
-     *
-     * @param failure the failure that must disappear when any step is removed
-     */
+    /** @param failure the failure that must disappear when any step is removed */
     public List<String> findings(Counterexample cex, Design buggy, Design reference, FailureIdentity failure) {
         List<String> findings = new ArrayList<>();
         checkBuggyDesign(cex, buggy, findings);
@@ -70,7 +55,6 @@ public final class Replay {
         return findings.stream().map(CexTextRules::printable).toList();
     }
 
-    /** Check 1: compares the run on the buggy design with the file, field by field. */
     private void checkBuggyDesign(Counterexample cex, Design design, List<String> findings) {
         Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
         String prefix = "on " + design.name() + ", ";
@@ -81,12 +65,11 @@ public final class Replay {
                     + cex.divergence().summary());
             return;
         }
-        // The file holds a cleaned and shortened form of the divergence. Convert this one too, so that they compare.
+        // The file holds a sanitised divergence.
         checkDivergence(prefix, DivergenceSanitiser.sanitise(divergence), cex.divergence(), findings);
         checkHarm(cex, design, findings);
     }
 
-    /** Compares the two divergences. Each finding starts with {@code prefix}. */
     private static void checkDivergence(String prefix, Divergence found, Divergence recorded, List<String> findings) {
         reportIfDifferent(
                 prefix + "verdict",
@@ -104,7 +87,6 @@ public final class Replay {
         }
     }
 
-    /** Compares the specification's result of each step with the result that the file records. */
     private static void checkResults(Counterexample cex, Run run, List<String> findings) {
         List<Step> steps = cex.steps();
         for (int i = 0; i < Math.min(steps.size(), run.results().size()); i++) {
@@ -136,7 +118,6 @@ public final class Replay {
         }
     }
 
-    /** Check 2: all steps, including those after the divergence, must pass on the reference design. */
     private void checkReference(Counterexample cex, Design reference, List<String> findings) {
         List<Op> ops = cex.allOps();
         Run run = runner.run(cex.bounds(), reference, Compare.STATE, ops);
@@ -147,7 +128,6 @@ public final class Replay {
         }
     }
 
-    /** Check 3: the file's count of steps is right, and the run no longer has the failure if any step is left out. */
     private void checkMinimality(Counterexample cex, Design design, FailureIdentity failure, List<String> findings) {
         reportIfDifferent(
                 "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
@@ -171,7 +151,6 @@ public final class Replay {
         return rest;
     }
 
-    /** Describes one of the values in which the two models differ, or returns "none" if the index is past the last. */
     private static String difference(Divergence divergence, int index) {
         if (index >= divergence.differences().size()) {
             return "none";

@@ -6,24 +6,21 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Estimates what it costs to replay, shrink, search or show a counterexample, so that files that would cost too much
- * can be refused. The cost grows with the machine's size times the number of steps, and even a short file can make that
- * product large. Costs are computed, not timed, so every host accepts the same files.
+ * Estimates the cost of using a counterexample, which grows with the machine's size times the steps, so that costly
+ * files can be refused. Costs are computed, not timed, so every host accepts the same files.
  */
 public final class ReplayCost {
     // ---- Time. Most of it goes into comparing the two models after each step. So the unit of time is the comparison
     // of one tag, which takes about 2 ns.
 
-    /** The time limit of a replay: about a minute. */
+    /** About a minute. */
     public static final long MAX_REPLAY_COST = 30_000_000_000L;
 
-    /** The time limit for shrinking: about half an hour. Failures that our searches find need far less. */
+    /** About half an hour. Failures that our searches find need far less. */
     public static final long MAX_SHRINK_COST = 1_000_000_000_000L;
 
-    /** The fixed cost of a step. */
     private static final long COST_PER_STEP = 20_000;
 
-    /** The cost of comparing one PTE. */
     private static final long COST_PER_PTE = 200;
 
     /** The cost of comparing one page frame, swap slot or shmem page, without its tags. */
@@ -31,16 +28,13 @@ public final class ReplayCost {
 
     // ---- Memory. A state is measured in elements: its PTEs, page frames, swap slots, shmem pages and tags.
 
-    /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
+    /** For an export of the state after every step: a few hundred megabytes. */
     public static final long MAX_EXPORTED_ELEMENTS = 4_000_000;
 
-    /**
-     * Shrinking may search a counterexample's machine exhaustively. That search lists every operation with every
-     * combination of arguments. This is the longest such list: a few megabytes.
-     */
+    /** An exhaustive search lists every operation with every combination of arguments: a few megabytes. */
     public static final long MAX_OPERATIONS = 200_000;
 
-    /** The most table rows in an HTML report. It shows as many states as fit, but at least {@link #MIN_STATES}. */
+    /** A report shows as many states as fit, but at least {@link #MIN_STATES}. */
     private static final long REPORT_ROWS = 60_000;
 
     private static final int MIN_STATES = 16;
@@ -52,24 +46,17 @@ public final class ReplayCost {
 
     // ---- time
 
-    /** An error message if one run of the steps would exceed {@link #MAX_REPLAY_COST}, else null. */
     public static @Nullable String errorIfTooLongToRun(Counterexample cex) {
         return messageIfMoreSteps(cex, MAX_REPLAY_COST / costOfStep(cex.bounds()), "on a machine of this size");
     }
 
-    /**
-     * How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK_COST}, up to the default budget.
-     */
     public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
         long costOfTrial = costOfStep(bounds) * Math.max(1, steps);
         long trials = Math.min(ShrinkBudget.DEFAULT.trials(), MAX_SHRINK_COST / costOfTrial);
         return new ShrinkBudget(Math.max(1, trials));
     }
 
-    /**
-     * The cost of a {@link Replay}, in tag comparisons. For n steps, it makes two full runs, and n runs that each leave
-     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all. The check of the harm is not counted.
-     */
+    /** In tag comparisons: two full runs, and n that each leave out one step. The harm's check is not counted. */
     public static long costOfReplay(Counterexample cex) {
         long steps = cex.steps().size();
         return costOfStep(cex.bounds()) * steps * (steps + 1);
@@ -88,18 +75,15 @@ public final class ReplayCost {
 
     // ---- memory
 
-    /** An error message if an export of all states would exceed {@link #MAX_EXPORTED_ELEMENTS}, else null. */
     public static @Nullable String errorIfTooLargeToExport(Counterexample cex) {
         long maxSteps = Math.max(0, MAX_EXPORTED_ELEMENTS / stateElements(cex.bounds()) - 1);
         return messageIfMoreSteps(cex, maxSteps, "in a trace of a machine of this size");
     }
 
-    /** The number of state elements in the initial state and the state after every step. */
     public static long elementsInAllStates(Counterexample cex) {
         return stateElements(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
-    /** The number of state elements in one state of a machine with these sizes. */
     static long stateElements(Bounds bounds) {
         long ptes = (long) bounds.mms() * bounds.vas();
         int tagsPerPage = bounds.granules();
@@ -113,23 +97,20 @@ public final class ReplayCost {
         return bounds.offsets();
     }
 
-    /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
     public static @Nullable String errorIfTooManyOperations(Counterexample cex) {
         return messageIfOverLimit(operationCount(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 
-    /** The number of operations on this machine, where each combination of arguments counts separately. */
     public static long operationCount(Bounds bounds) {
         return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
 
-    /** For how many steps a report shows the state. These are the last steps of the counterexample. */
+    /** A report shows the states of the last steps. */
     public static int countStatesThatFitInReport(Counterexample cex) {
         long statesThatFit = REPORT_ROWS / reportRowsPerState(cex.bounds());
         return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }
 
-    /** The size of one state in a report, in rows: one for each PTE, page and slot, and a share for the tags. */
     private static long reportRowsPerState(Bounds bounds) {
         long ptes = (long) bounds.mms() * bounds.vas();
         long rowsForTags = stateElements(bounds) / TAGS_PER_ROW;

@@ -12,16 +12,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Says whether a counterexample still shows its bug: its steps fail as recorded on the buggy <em>design</em> (a variant
- * of the implementation), and pass on the reference design, which has no bug.
- *
- * <p>This is more lenient than {@link Replay}, so that it also holds for a file that an earlier version of pagetwin has
- * written. The current version may check more properties, describe the harm in other words, or need fewer steps.
+ * Whether a counterexample still fails on the buggy design, and passes on the reference. More lenient than
+ * {@link Replay}, since a later version may check more properties, word the harm otherwise, or need fewer steps.
  */
 public final class Reproduction {
     private Reproduction() {}
 
-    /** Whether the steps fail as recorded on the buggy design, and pass on the reference design. */
     public static boolean reproduces(Counterexample cex, Design buggy, Design reference) {
         Run onBuggy = Run.of(cex.bounds(), buggy, cex.compare(), cex.ops());
         Run onReference = Run.of(cex.bounds(), reference, Compare.STATE, cex.allOps());
@@ -29,7 +25,7 @@ public final class Reproduction {
         if (divergence == null || onReference.divergence() != null || !hasRecordedResults(cex, onBuggy)) {
             return false;
         }
-        // The file holds a cleaned and shortened form of the divergence. Convert this one too, so that they compare.
+        // The file holds a sanitised divergence.
         Divergence found = DivergenceSanitiser.sanitise(divergence);
         Divergence recorded = cex.divergence();
         return found.failure() == recorded.failure()
@@ -38,17 +34,13 @@ public final class Reproduction {
                 && stillBreaks(recorded.broken(), found.broken());
     }
 
-    /**
-     * Whether the file {@link #reproduces}, and also still leads to the recorded harm, such as lost tags. This must
-     * hold for files that the current version of pagetwin has written.
-     */
+    /** Must hold for files that the current version has written. */
     public static boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         Impact recorded = cex.impact();
         return reproduces(cex, buggy, reference)
                 && (recorded == null || Objects.equals(recorded, recorded.replay(cex, buggy)));
     }
 
-    /** Whether the specification gave the recorded result in each step of the run. */
     private static boolean hasRecordedResults(Counterexample cex, Run run) {
         List<Step> steps = cex.steps();
         for (int i = 0; i < Math.min(steps.size(), run.results().size()); i++) {
@@ -61,13 +53,8 @@ public final class Reproduction {
     }
 
     /**
-     * Whether the properties that are violated now match the recorded properties. Normally every recorded property must
-     * still be violated.
-     *
-     * <p>There is one exception. A property is an invariant, a monitor of hardware events, or a {@link DesignPromise}:
-     * a guarantee that every design must give. The checker reports a broken promise only if no other property is
-     * violated. So an invariant or monitor that was added after the file was written can hide the recorded promises. A
-     * file that records only promises therefore matches any violated invariant or monitor.
+     * A broken {@link DesignPromise} is reported only if no other property is violated, so a newer invariant or monitor
+     * can hide it. A file that records only promises therefore matches any of those.
      */
     static boolean stillBreaks(List<String> recorded, List<String> found) {
         List<String> promises =

@@ -14,18 +14,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of using a counterexample as a regression test for a design (a scheme for managing tags). The design runs
- * the file's steps, and then all memory is read back and freed. There are three outcomes:
+ * The result of a counterexample as a regression test for a design. All components are null after a pass.
  *
- * <ul>
- *   <li>Passed: all components are null.
- *   <li>Skipped: only {@code skipReason} is set.
- *   <li>Failed: {@code divergence} and {@code failure} are set.
- * </ul>
- *
- * @param divergence where and how the design first departed from the specification. {@code failure} has this too, but
- *     there long texts may be shortened to fit in a file
- * @param skipReason why the steps do not test this design
+ * @param divergence as in {@code failure}, but with no text shortened to fit a file
  * @param failure a new counterexample: the steps up to the divergence, as the design ran them
  */
 public record TargetReplay(
@@ -36,13 +27,11 @@ public record TargetReplay(
     public static final String STALE = "the file's step results are not the specification's";
 
     /**
-     * Runs the steps on the design. The file may have been recorded with any other design or bug.
+     * The file may have been recorded with any other design or bug.
      *
-     * @param compare how strictly to compare the design with the specification
      * @throws ReferenceBug if the steps also fail on pagetwin's own implementation, the reference
      */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
-        // A profile is the kernel's configuration. The design picks the one closest to the file's that it supports.
         Bounds bounds =
                 cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
         // Only PROGRESS checks after each step that calls can finish and memory can be freed. Keep it if recorded.
@@ -79,15 +68,13 @@ public record TargetReplay(
         return new TargetReplay(divergence, /* skipReason= */ null, failure);
     }
 
-    /** A skipped test, or a passed test if the reason is null. */
     private static TargetReplay withoutFailure(@Nullable String skipReason) {
         return new TargetReplay(/* divergence= */ null, skipReason, /* failure= */ null);
     }
 
     /**
-     * Says why a passing run does not count as a passed test, or returns null if it counts. The run counts only if each
-     * step up to the file's divergence had the recorded result. Otherwise, for example if a step was rejected, the run
-     * never reached the situation that the file tests.
+     * A pass counts only if each step up to the file's divergence had the recorded result. Otherwise the run never
+     * reached the situation that the file tests.
      */
     private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
         List<Counterexample.Step> stepsTaken = Counterexample.stepsOf(run.recorded());

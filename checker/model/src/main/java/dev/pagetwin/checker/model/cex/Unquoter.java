@@ -4,33 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Recovers a counterexample from the text of an email, where it may be quoted, commented on and rewrapped. For example:
- *
- * <pre>
- * &gt; title    mprotect without PROT_MTE
- * &gt; clears VM_MTE
- * Are you sure?
- * &gt; design   mte
- * </pre>
- *
- * <p>becomes:
- *
- * <pre>
- * title    mprotect without PROT_MTE
- *          clears VM_MTE
- * design   mte
- * </pre>
- *
- * <p>"Are you sure?" is not quoted, so it is a reply, and is dropped. The fields of a file come in a fixed order, and
- * "clears" is not the name of the next field. So a mail program has wrapped that line. Its second half gets indented,
- * because the parser joins an indented line to the line before it.
+ * Recovers a counterexample from a mail, where it may be quoted, commented on and rewrapped. Unquoted lines are
+ * replies. Fields come in a fixed order, so a line that does not begin with the next one is the second half of a
+ * wrapped line. It gets indented, because the parser joins an indented line to the one before.
  */
 final class Unquoter {
     private final CexExcerpt excerpt;
 
     private final boolean rejoinsLines;
 
-    /** The lines of the counterexample that have been recovered so far. */
     private final List<LineCursor.Row> rows = new ArrayList<>();
 
     private final Position position = new Position();
@@ -51,7 +33,6 @@ final class Unquoter {
         return new LineCursor(excerpt.file(), unquoter.rows);
     }
 
-    /** Adds a line of the email to {@link #rows}, unless it is a reply or empty. */
     private void addIfQuoted(String line, int lineNumber) {
         String quote = excerpt.quote();
         // A quoted line may lack the space after the quote mark.
@@ -75,7 +56,6 @@ final class Unquoter {
         }
     }
 
-    /** Adds the second half of a wrapped line, in the form that the parser reads as a continuation. */
     private void addSecondHalf(String text, int lineNumber, int quoteLength) {
         String unindented = text.stripLeading();
         String prefix = position.continuationPrefix(unindented);
@@ -85,20 +65,15 @@ final class Unquoter {
         rows.add(new LineCursor.Row(prefix + unindented, lineNumber, /* charactersCut= */ removed - added));
     }
 
-    /** The sections of a file. Each ends with a line {@code ---}. {@link CexParser} shows an example. */
     private enum Section {
-        /** Fields, such as "title ...". */
         HEADER,
-        /** A description in "#" lines, and then the numbered steps. */
         STEPS,
-        /** More fields, and a table of the differences between the two models. */
         FOOTER,
         PAST_END
     }
 
     /** How far we are in the counterexample, and therefore how its next line can begin. */
     private static final class Position {
-        /** The indentation of a row of the footer's table. */
         private static final String TABLE_INDENTATION = "  ";
 
         /** The parser joins a line with this indentation to the line before it, as more of the same text. */
@@ -109,7 +84,6 @@ final class Unquoter {
 
         private Section section = Section.HEADER;
 
-        /** The fields that are still to come, in order. */
         private final List<String> remainingFields = new ArrayList<>(CexFieldReader.NAMES);
 
         private int nextStepNumber = 1;
@@ -118,7 +92,6 @@ final class Unquoter {
             return section == Section.PAST_END;
         }
 
-        /** Whether the text starts a line of the original file, and is not the second half of a wrapped line. */
         boolean isStartOfLine(String text) {
             if (isIndentedByPrinter(text) || text.equals(CexPrinter.SECTION_SEPARATOR)) {
                 return true;
@@ -135,7 +108,6 @@ final class Unquoter {
             return isTableRow || text.startsWith(NEXT_COLUMN_INDENTATION) || text.startsWith(SAME_TEXT_INDENTATION);
         }
 
-        /** Moves past a line of the original file. */
         void advancePast(String text) {
             if (text.equals(CexPrinter.SECTION_SEPARATOR) && !isPastEnd()) {
                 section = Section.values()[section.ordinal() + 1];
@@ -166,7 +138,6 @@ final class Unquoter {
             return isHarmNext && text.startsWith("why ");
         }
 
-        /** What to put before the second half of a wrapped line, so that the parser reads it as a continuation. */
         String continuationPrefix(String secondHalf) {
             boolean isInDescription = section == Section.STEPS && nextStepNumber == 1;
             if (isInDescription) {

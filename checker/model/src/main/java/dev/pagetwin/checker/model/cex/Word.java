@@ -3,12 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A token of a line of a counterexample file, with its position for error messages. The empty token marks the end of
- * the line.
- *
- * @param offset the token's offset in the line's text
- */
+/** A token, with its offset in the line for errors. The empty token marks the end of the line. */
 public record Word(Line line, int offset, String text) {
     private static final int MAX_QUOTED_LENGTH = 40;
 
@@ -20,17 +15,14 @@ public record Word(Line line, int offset, String text) {
         return text.equals(other);
     }
 
-    /** The rest of the token from this index in its text. */
     Word suffixFrom(int start) {
         return new Word(line, offset + start, text.substring(start));
     }
 
-    /** Makes the parse error "found (this token), expected ...". */
     public CexException unexpected(String expected) {
         return line.error(offset, quoted(), expected);
     }
 
-    /** Makes the parse error "found ..., expected ..." at this token. */
     public CexException unexpected(String found, String expected) {
         return line.error(offset, found, expected);
     }
@@ -40,7 +32,6 @@ public record Word(Line line, int offset, String text) {
         return line.error(offset, problem);
     }
 
-    /** The token as quoted in errors. */
     String quoted() {
         if (text.isEmpty()) {
             return line.text().isEmpty() ? "an empty line" : "the end of the line";
@@ -52,11 +43,7 @@ public record Word(Line line, int offset, String text) {
         return "'" + text.substring(0, text.offsetByCodePoints(0, MAX_QUOTED_LENGTH)) + "...'";
     }
 
-    /**
-     * Parses this token as {@code key=value}, and adds it to {@code values}.
-     *
-     * @throws CexException if the key is not among {@code keys}, or is already in {@code values}
-     */
+    /** @throws CexException if the key is not among {@code keys}, or is already in {@code values} */
     public void parseKeyValueInto(Map<String, Word> values, List<String> keys) throws CexException {
         // The key is empty if the token has no "=".
         String key = text.substring(0, Math.max(0, text.indexOf('=')));

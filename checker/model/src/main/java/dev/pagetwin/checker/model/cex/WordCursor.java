@@ -2,10 +2,6 @@ package dev.pagetwin.checker.model.cex;
 
 import java.util.List;
 
-/**
- * Reads a {@link Line} of a counterexample or step file from left to right, one {@link Word} at a time. Words are
- * separated by spaces, and many have the form {@code key=value}.
- */
 public final class WordCursor {
     private final Line line;
     private int position;
@@ -22,7 +18,6 @@ public final class WordCursor {
         return new Word(line, start, line.text().substring(start, position));
     }
 
-    /** The rest of the line, unmodified. */
     Word rest() {
         int start = line.skipSpaces(position);
         position = line.text().length();
@@ -37,17 +32,14 @@ public final class WordCursor {
         return new Word(line, rest.offset(), rest.text().replaceAll(" +", " "));
     }
 
-    /** Whether another word is left. */
     public boolean hasMore() {
         return line.skipSpaces(position) < line.text().length();
     }
 
-    /** Whether the next word starts with {@code key=}. */
     boolean nextHasKey(String key) {
         return line.text().startsWith(key + "=", line.skipSpaces(position));
     }
 
-    /** Requires the end of the line. */
     void requireEndOfLine() throws CexException {
         Word next = next();
         if (!next.isEndOfLine()) {
@@ -56,9 +48,7 @@ public final class WordCursor {
     }
 
     /**
-     * Reads the next word, which must be {@code key=value} for the key at {@code index}, and returns the value.
-     *
-     * @param keys all keys of the line, in order. The earlier keys are needed only to report a repeated key
+     * The next word must be {@code key=value} for the key at {@code index}. The earlier keys serve to report a repeat.
      */
     Word nextValue(List<String> keys, int index) throws CexException {
         String key = keys.get(index);

@@ -24,59 +24,36 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the random search of a {@link RandomCheck} until it finds a new failure, or has spent its budget of steps or
- * time. A failure is <em>new</em> unless the user already knows it, for example from a baseline file.
- *
- * <p>In two cases the search then goes on for a few thousand steps, which is called an <em>extension</em>:
- *
- * <ul>
- *   <li>Nothing has failed, but something is still untested, such as an operation that never ran. Such extensions
- *       repeat, up to a limit. There are none if the user has given {@code --steps}.
- *   <li>The failure is a mere difference between the states of the two models. A crash, or a violated property such as
- *       {@code NoLostTags}, would make a clearer report.
- * </ul>
+ * Runs the random search until a new failure, or the end of its budget. It is extended while something is untested, and
+ * after a mere difference of states, since a crash or a violated property makes a clearer report.
  */
 final class BudgetedSearch {
     private static final long STEPS_PER_EXTENSION = 5_000;
 
-    /** The most extensions that may be spent on what is still untested. */
     private static final int MAX_EXTENSIONS = 60;
 
-    /** The label of this search in the report's chart of steps over time. */
     private static final String CHART_LABEL = "all presets";
 
-    /** Says which kind of random run comes when. */
     private final RunSchedule schedule;
 
     private final RandomSearch search;
 
-    /** Tells what the search has not tested yet. */
     private final SearchGaps untested;
 
-    /** Tells known failures from new ones, and collects the known failures that occur, for the report. */
     private final KnownFailureLog knownFailures;
 
-    /** The budget, the seed, the signal to stop and the progress display. */
     private final RunContext context;
 
-    /** Samples the steps over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
 
     private final long startNanos = System.nanoTime();
 
-    /** When the user's {@code --for} is up. It begins with the first turn. */
+    /** The user's {@code --for}, which begins with the first turn. */
     private @MonotonicNonNull Limit timeLimit;
 
-    /** The steps that the extensions for what is untested have added to the budget. */
     private long extraSteps;
 
-    /**
-     * Prepares a search.
-     *
-     * @param search the search to run, which follows {@code schedule}
-     * @param checksChosenDesign true for a design that the user has chosen, false for pagetwin's own implementation. A
-     *     chosen design may make some operations impossible, so the search is not extended for those
-     */
+    /** @param checksChosenDesign a chosen design may make operations impossible, so no extension looks for those */
     BudgetedSearch(
             RunSchedule schedule,
             RandomSearch search,
@@ -90,7 +67,7 @@ final class BudgetedSearch {
         this.context = context;
     }
 
-    /** Goes on until about so many runs after the replays are done. Returns the first new failure, or null. */
+    /** Goes on until about so many runs after the replays. Returns the first new failure, or null. */
     @Nullable
     FailingRun runFirst(long runs) {
         Limit rest = restOfBudget(runs);
@@ -134,7 +111,6 @@ final class BudgetedSearch {
         return isEarly ? schedule.defaultRandomSteps() : schedule.defaultSteps();
     }
 
-    /** Spends the rest of the budget. Returns the first new failure, or null. */
     @Nullable
     FailingRun runToEnd() {
         FailingRun found = runFirst(RunSchedule.RUNS_BEFORE_EXHAUSTIVE);
@@ -161,7 +137,6 @@ final class BudgetedSearch {
         return continueSearch(limit, /* stopsAt= */ knownFailures::isNew, /* onOtherFailure= */ knownFailures::add);
     }
 
-    /** A budget that the user has given with {@code --steps} is not extended for what is untested. */
     private boolean mayExtend() {
         boolean userHasSetSteps = context.budget().steps() != null;
         return !userHasSetSteps
@@ -169,17 +144,13 @@ final class BudgetedSearch {
                 && !context.stop().shouldStop();
     }
 
-    /**
-     * Runs one extension, so that an unlucky seed or a slow host leaves nothing untested. If some tiny <em>presets</em>
-     * (named machine configurations) enable an operation that never ran, the extension searches only those.
-     */
+    /** Keeps an unlucky seed or a slow host from leaving something untested. */
     private @Nullable FailingRun extendForUntested() {
         extraSteps += STEPS_PER_EXTENSION;
         List<Preset> presets = untested.presetsForMissingOperations(schedule.presets());
         return presets.isEmpty() ? searchForNewFailure(Limit.ofSteps(STEPS_PER_EXTENSION)) : searchOnly(presets);
     }
 
-    /** Runs a separate search of these presets, and adds what it has tested to the totals of the main search. */
     private @Nullable FailingRun searchOnly(List<Preset> presets) {
         // A search normally begins by replaying saved counterexamples. The main search has done that, so skip it here.
         RunSchedule scheduleOfPresets = schedule.forOtherPresetsWithoutReplays(presets);
@@ -192,7 +163,6 @@ final class BudgetedSearch {
         return found;
     }
 
-    /** Looks for a new failure with a clear cause, and ignores all other failures. */
     private @Nullable FailingRun extendToFindClearCause() {
         Predicate<FailingRun> isClearAndNew = failure -> hasClearCause(failure) && knownFailures.isNew(failure);
         Consumer<FailingRun> ignore = _ -> {};
@@ -204,13 +174,6 @@ final class BudgetedSearch {
         return !violatedProperties.isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
-    /**
-     * Continues the search up to a limit, or until the user interrupts it.
-     *
-     * @param stopsAt tells which failures end the search
-     * @param onOtherFailure gets each failure that does not end the search
-     * @return the failure that has ended the search, or null
-     */
     private @Nullable FailingRun continueSearch(
             Limit limit, Predicate<FailingRun> stopsAt, Consumer<FailingRun> onOtherFailure) {
         search.setUnwantedFailureListener(onOtherFailure);
@@ -222,7 +185,6 @@ final class BudgetedSearch {
         }
     }
 
-    /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
         // "done" and "total" cover only the current call of search.run(), not the whole budget, so they are ignored.
         return (activity, _, _) -> showProgress(activity);
@@ -240,7 +202,6 @@ final class BudgetedSearch {
         }
     }
 
-    /** The budget in words. */
     String describeBudget() {
         Duration time = context.budget().time();
         if (time == null) {
@@ -251,7 +212,6 @@ final class BudgetedSearch {
         return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
     }
 
-    /** Whether the budget is sure to have the default's steps. */
     boolean hasDefaultStepsOrMore() {
         return context.budget().time() == null && budgetSteps(Long.MAX_VALUE) >= schedule.defaultSteps();
     }
@@ -261,7 +221,6 @@ final class BudgetedSearch {
         return Math.min(1, (double) search.coverage().steps() / defaultSteps(/* runs= */ 0));
     }
 
-    /** The steps that were added to the budget because something was still untested. */
     long extraSteps() {
         return extraSteps;
     }

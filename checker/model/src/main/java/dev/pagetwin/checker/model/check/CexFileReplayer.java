@@ -34,28 +34,17 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays counterexample files, and collects the results. A file runs on a <em>design</em>, a scheme for managing
- * memory tags. There are two modes:
- *
- * <ul>
- *   <li>If the user has given a design, every file runs on that design, and is expected to pass.
- *   <li>Otherwise each file runs on the design that it names. If the file also names a <em>seeded bug</em>, one that
- *       pagetwin keeps on purpose, it is expected to fail as recorded.
- * </ul>
- *
- * <p>Each file gives one {@link TestResult}. {@link ModelVerdicts#judge} makes that from a record of what has happened:
- * for example, {@link Agreed} becomes a pass, and {@link Inapplicable} becomes a skip.
+ * Replays counterexample files. On a chosen design, each must pass. Otherwise each runs on the design that it names,
+ * and must fail as recorded if it names a seeded bug.
  */
 public final class CexFileReplayer {
-    /** The design that the user has chosen; null to run each file on the design that it names. */
+    /** Null to run each file on the design that it names. */
     private final @Nullable Design chosenDesign;
 
-    /** What is compared after each step on the chosen design. */
     private final Compare compare;
 
     private final SeededBugReplayer seededBugs = new SeededBugReplayer();
 
-    /** One result for each file so far. */
     private final List<TestResult> tests = new ArrayList<>();
 
     private final UnrunFiles unrun = new UnrunFiles();
@@ -64,12 +53,10 @@ public final class CexFileReplayer {
 
     private boolean hasCounterexample;
 
-    /** What {@link #replayOnDesign} has run, except skipped files. {@link #showDesignOutput} runs these again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
     private final RunContext context;
 
-    /** The ids of the seeded bugs whose files a short check has left out. */
     private final Set<String> bugsLeftOut = new HashSet<>();
 
     CexFileReplayer(@Nullable Design chosenDesign, Compare compare, RunContext context) {
@@ -80,11 +67,7 @@ public final class CexFileReplayer {
                 new StepFileRunner(chosenDesign == null ? Designs.reference() : chosenDesign, compare, context);
     }
 
-    /**
-     * Runs every test in the files, and reports those that it refuses.
-     *
-     * @throws BadInput if it refuses all tests
-     */
+    /** @throws BadInput if it refuses all tests */
     static CexFileReplayer replayAll(
             List<Path> files, @Nullable Design chosenDesign, Compare compare, RunContext context) {
         CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare, context);
@@ -156,10 +139,7 @@ public final class CexFileReplayer {
         return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
     }
 
-    /**
-     * Replays a file on the design that it names. If the file names a seeded bug, its steps must still fail. Any other
-     * file records a real bug, and is a regression test: its steps must pass.
-     */
+    /** A file without a seeded bug records a real bug, and is a regression test: its steps must pass. */
     private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
         Design design = DesignTarget.designToRun(cex, /* given= */ null);
@@ -174,11 +154,7 @@ public final class CexFileReplayer {
         }
     }
 
-    /**
-     * The result for a file whose steps also fail on the <em>reference</em>, pagetwin's own implementation. Every
-     * design builds on the reference's code, so the bug is in that code. The failure is therefore reported for the
-     * reference, and not for the file's design.
-     */
+    /** Every design builds on the reference, so steps that fail there too are reported for the reference. */
     private static TestResult failureOfReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
         Design reference = Designs.reference();
@@ -196,11 +172,7 @@ public final class CexFileReplayer {
         return FailureResults.resultOfReplay(file, failure, bug.run().failure(), reference);
     }
 
-    /**
-     * Runs a file's steps on a design. They pass if the design agrees with the specification.
-     *
-     * @throws BadInput if the run would take too long, or the file was made for other parameters of the design
-     */
+    /** @throws BadInput if the run would take too long, or the file was made for other parameters of the design */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
         Counterexample cex = file.counterexample();
         CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToRun(cex));
@@ -220,16 +192,12 @@ public final class CexFileReplayer {
         return FailureResults.resultOfReplay(file, failingSteps, divergence, design);
     }
 
-    /**
-     * Runs the files' steps on the user's design again, and passes the design's own debug output on to standard error.
-     */
     void showDesignOutput() {
         Design design = chosenDesign;
         if (design == null) {
             return;
         }
         for (Counterexample cex : replayedCounterexamples) {
-            // Use the file's machine, but with the design's own "profile": its settings for saving and zeroing tags.
             Bounds bounds =
                     cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
             Run.showOutput(bounds, design, compare, cex.allOps());
@@ -240,7 +208,6 @@ public final class CexFileReplayer {
         return tests;
     }
 
-    /** The results of the files whose seeded bugs did not show as recorded. */
     List<TestResult> notReproduced() {
         return seededBugs.notReproduced();
     }
@@ -250,7 +217,6 @@ public final class CexFileReplayer {
         return hasCounterexample;
     }
 
-    /** The counts and, without a user's design, which seeded bugs were reproduced. */
     ReplaySummary summary() {
         List<String> problems = tests.stream()
                 .filter(TestResult::isNewFailure)

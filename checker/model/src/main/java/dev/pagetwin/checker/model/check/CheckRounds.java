@@ -148,7 +148,6 @@ final class CheckRounds {
                 && !replayer.notReproduced().contains(test);
     }
 
-    /** The files of the user's directory. Without one, the self-test has pagetwin's own. */
     private List<Path> listFiles() {
         Path directory = settings.counterexamples();
         if (directory == null && chosenDesign == null) {

@@ -23,18 +23,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Searches the cores exhaustively, as the last stage of pagetwin's self-test in {@code check}. A <em>core</em> is a
- * small, abstract model of one subsystem: swap, contpte or tag storage. There are two kinds of search:
- *
- * <ol>
- *   <li>The first kind visits every state of a core, and checks the core's invariants.
- *   <li>The second kind checks that a core describes the full model, and so <em>ties</em> the two together ({@link
- *       TieModel}). It visits every state of the full model in one preset (a small machine configuration). For each
- *       transition from one state to the next, the core must have steps with the same effect.
- * </ol>
+ * The self-test's last stage: searches each core exhaustively, and then its tie to the full model ({@link TieModel}).
  */
 public final class CoreCheck {
-    /** The presets for the ties of the swap core. Together they use every kind of step that this core has. */
+    /** Together these use every kind of step of the swap core. */
     public static final List<String> SWAP_PRESETS =
             List.of("swap+zap", "swap+mremap+swapoff", "swap+mprotect+swapoff", "swap+fork+zap");
 
@@ -54,7 +46,6 @@ public final class CoreCheck {
         return ties;
     }
 
-    /** Runs the searches, and stops at the first search that does not pass. */
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
         List<TieModel> ties = tieModels();
@@ -89,7 +80,6 @@ public final class CoreCheck {
                 searches);
     }
 
-    /** Describes the search of a core. */
     public static CoreSearch describeSearch(SizedCore core, CoreExplorer.Outcome outcome) {
         String brokenInvariant = outcome.broken();
         if (brokenInvariant != null) {
@@ -104,11 +94,9 @@ public final class CoreCheck {
         return new CoreSearch(core.name(), message, /* trace= */ List.of(), outcome.exhausted());
     }
 
-    /** Describes the search of a tie. */
     public static CoreSearch describeSearch(TieModel model, SearchResult result) {
         SearchResult.Violation violation = result.violation();
         if (violation == null) {
-            // The reason says why the search has stopped early. It is null if every state was visited.
             String reason = result.reason();
             String message = reason == null
                     ? Phrases.count(result.distinctStates(), "state")

@@ -24,16 +24,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the commands {@code check}, {@code replay} and {@code shrink} on a design that runs inside this JVM, side by
- * side with the specification. Such a design is written in Java, or in C that is compiled to WebAssembly.
+ * Runs {@code check}, {@code replay} and {@code shrink} on a design in this JVM: Java, or C compiled to WebAssembly.
  *
- * @param design the design under test. If null, {@code check} tests pagetwin's own implementation, and the other two
- *     commands use the design or the seeded (deliberately planted) bug that each file names
- * @param compare what {@code check} and {@code replay} compare after each step. If {@code design} is null, a
- *     counterexample file uses its own recorded comparison instead
- * @param settings the options of {@code check}
- * @param exhaustive runs the search of {@code shrink --exhaustive}, which proves that no shorter counterexample exists.
- *     Null without that option
+ * @param design null for the reference in {@code check}, and else for what each file names
+ * @param compare without a design, a counterexample uses its recorded comparison instead
+ * @param exhaustive null without {@code shrink --exhaustive}
  */
 public record DesignTarget(
         @Nullable Design design,
@@ -51,8 +46,6 @@ public record DesignTarget(
     }
 
     /**
-     * Shortens a step file that fails, or a counterexample that still fails in the recorded way.
-     *
      * @throws BadInput if the file is unreadable or malformed, its design is unknown, or its model is too large for an
      *     exhaustive search
      */
@@ -73,11 +66,9 @@ public record DesignTarget(
             throw new BadInput(cexFile.name() + ": " + unknownDesignMessage(cex));
         }
         if (exhaustive != null) {
-            // This throws BadInput if the machine is too large for an exhaustive search.
             CexFiles.rejectIfProblem(cexFile, ReplayCost.errorIfTooManyOperations(cex));
         }
         ShrinkResults results = new ShrinkResults(file, cexFile, context);
-        // Run the steps again. A divergence describes a failure, and is null if all steps pass.
         Divergence found =
                 Run.of(cex.bounds(), failingDesign, cex.compare(), cex.ops()).divergence();
         if (!failsAsRecorded(found, cex.divergence())) {
@@ -98,18 +89,14 @@ public record DesignTarget(
         return results.write(shrunk, /* proven= */ explorer != null);
     }
 
-    /**
-     * Whether two failures are of the same kind. Only the first recorded property must still be broken, since a newer
-     * version of pagetwin may find that the same steps break further properties.
-     */
+    /** Only the first recorded property must still be broken, since a newer version may find further ones. */
     private static boolean failsAsRecorded(@Nullable Divergence found, Divergence recorded) {
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
         return new FailureIdentity(recorded.failure(), firstBroken).matches(found);
     }
 
     /**
-     * Returns the given design or, if that is null, the design that the file names. Returns null if the file names an
-     * unknown design.
+     * The given design, or else the file's. Null if that is unknown.
      *
      * @throws BadInput if a design is given for a seeded bug's file, or the file's parameters do not fit the design
      */
@@ -130,7 +117,6 @@ public record DesignTarget(
         return bug == null ? null : bug.design();
     }
 
-    /** The error message for a file whose design is unknown. */
     public static String unknownDesignMessage(Counterexample cex) {
         String bug = cex.bug();
         return bug == null

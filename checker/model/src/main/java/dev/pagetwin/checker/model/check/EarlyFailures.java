@@ -29,26 +29,15 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Turns an exception that ends a check early into an ordinary FAIL with a counterexample file. There are two such
- * exceptions:
- *
- * <ul>
- *   <li>{@link ReferenceBug}: the bug is in pagetwin's own implementation, the reference. Its steps are shrunk as
- *       usual.
- *   <li>{@link UnshrunkFailure}: the failing steps cannot be shrunk, for example because they loop forever or do not
- *       fail again. They are written as they are.
- * </ul>
+ * Turns an exception that ends a check early into a FAIL with a counterexample file. The steps of a
+ * {@link ReferenceBug} are shrunk as usual, and those of an {@link UnshrunkFailure} are written as they are.
  */
 public final class EarlyFailures {
-    /**
-     * A counterexample file must name a preset (a machine configuration). These exceptions carry only the machine's
-     * sizes (its bounds), so the file gets this placeholder.
-     */
+    /** A counterexample file must name a preset, but these exceptions carry only bounds. */
     private static final String PLACEHOLDER_NAME = "machine";
 
     private EarlyFailures() {}
 
-    /** Runs a check, and returns its results. If it throws one of the two exceptions, returns that failure instead. */
     public static RunResult runAndReport(Supplier<RunResult> check, FailureWriter writer, RunContext context) {
         try {
             try {
@@ -78,10 +67,7 @@ public final class EarlyFailures {
         return resultOf(result, cex);
     }
 
-    /**
-     * Writes the counterexample file, and returns the FAIL. The steps are not run again, so the report cannot show the
-     * machine's states.
-     */
+    /** The steps are not run again, so the report cannot show the machine's states. */
     public static RunResult reportUnshrunk(UnshrunkFailure failure, RunContext context) {
         Run run = failure.run();
         String reason = String.valueOf(failure.getMessage());
@@ -92,7 +78,6 @@ public final class EarlyFailures {
                         failure.bounds(),
                         failure.compare(),
                         run,
-                        // Record that the steps were not shrunk to a minimum.
                         new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED),
                         /* source= */ "seed " + context.seed())
                 .withDescription(List.of(reason), /* newWhy= */ "")

@@ -15,14 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Works out which searches an {@link ExhaustiveCheck} runs. Each search covers one <em>preset</em> (a small,
- * named machine configuration), and an {@link ExplorationSettings} describes it.
- *
- * <p>A check either looks for any failure, or for one <em>wanted</em> bug: a bug that we have planted on purpose.
- */
+/** Works out which searches an {@link ExhaustiveCheck} runs, each of one preset. */
 record ExhaustivePlan(ExhaustiveCheck check) {
-    /** The presets that the user has named, or else the default presets. */
     List<Preset> selectedPresets() {
         if (!check.presets().isEmpty()) {
             return PresetSelection.expandNames("--preset", check.presets());
@@ -31,7 +25,6 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
     }
 
-    /** The searches to run: at least one for each selected preset that applies to the design. */
     List<ExplorationSettings> searches() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
@@ -68,10 +61,6 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return bug == null ? settings : settings.withWantedFailures(bug::isShownBy);
     }
 
-    /**
-     * The preset with the design's <em>profile</em>, its rules for when tags are saved and zeroed. Unless the search
-     * is for one seeded bug, {@link PresetVariants#forExhaustiveSearch} may also give the preset more tag values.
-     */
     private Preset adaptedToDesign(Preset preset) {
         return check.wantedBug() == null
                 ? PresetVariants.forExhaustiveSearch(preset, check.design())
@@ -90,10 +79,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return showsAsWrongResult ? null : wanted;
     }
 
-    /** A serializable description of the search, from which the workers of a cluster build the same search. */
     PairModelSource modelSource(ExplorationSettings settings, ClusterAndDesignName remote) {
         SeededBug wanted = check.wantedBug();
-        // The workers load the design by its name, or by the id of the seeded bug.
         DesignName designName = wanted == null
                 ? remote.design()
                 : new DesignName(/* bug= */ wanted.id(), /* name= */ "", /* classpath= */ List.of());
@@ -110,10 +97,6 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 bugId);
     }
 
-    /**
-     * Whether to treat states as one if they differ only in the numbering of processes, pages or slots. The check must
-     * ask for that. If a design is searched, it must also be known not to depend on the numbering.
-     */
     boolean usesSymmetry() {
         if (!check.symmetry()) {
             return false;

@@ -23,36 +23,25 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs the searches of an {@link ExhaustiveCheck} one after the other, up to the first failure, and builds the report.
- * Each search covers one <em>preset</em>, a small named machine configuration. Its result is one <em>row</em> of the
- * report.
- */
+/** Runs an {@link ExhaustiveCheck}'s searches up to the first failure. Each gives one row of the report. */
 final class ExhaustiveRunner {
     private final ExhaustiveCheck check;
     private final List<ExplorationSettings> searches;
     private final Explorer explorer;
 
-    /** The cluster to search on, or null to use this machine's threads. */
+    /** Null to use this machine's threads. */
     private final @Nullable ClusterAndDesignName remote;
 
     private final RunContext context;
 
-    /** Samples the progress over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
 
-    /** Whether each enabled operation must run at least once. That is required only of the reference design. */
+    /** Required only of the reference design. */
     private final boolean requiresEveryOperation;
 
-    /** Saves the rows, so that an interrupted command can resume. Null without {@code --table}. */
+    /** Lets an interrupted command resume. Null without {@code --table}. */
     private final @Nullable TableFile tableFile;
 
-    /**
-     * The result of all searches.
-     *
-     * @param rulesForReview the advisory hardware rules that the design has broken. Breaking such a rule is no failure,
-     *     but needs review
-     */
     record Outcome(RunResult result, List<String> rulesForReview) {}
 
     ExhaustiveRunner(
@@ -71,12 +60,6 @@ final class ExhaustiveRunner {
         this.tableFile = tablePath == null ? null : new TableFile(tablePath, check.design(), requiresEveryOperation);
     }
 
-    /**
-     * Runs the searches, and builds the report from their results.
-     *
-     * @param engine describes the threads or the cluster, for the report
-     * @param writer saves the counterexample of a failure
-     */
     Outcome run(String engine, boolean verbose, FailureWriter writer) {
         List<ExplorationResult> rows = searchUpToFirstFailure();
 
@@ -133,7 +116,6 @@ final class ExhaustiveRunner {
         return rows;
     }
 
-    /** Runs the search with this index, unless the table file still has its row from an interrupted command. */
     private ExplorationResult reuseOrSearch(int index) {
         ExplorationSettings settings = searches.get(index);
         TableFile table = tableFile;
@@ -158,7 +140,6 @@ final class ExhaustiveRunner {
         return explorer.explore(settings, modelSource, target.cluster(), context.progress(), throughput);
     }
 
-    /** The names of the presets from the index {@code first} on. */
     private List<String> presetNamesFrom(int first) {
         return searches.stream()
                 .skip(first)
@@ -166,7 +147,6 @@ final class ExhaustiveRunner {
                 .toList();
     }
 
-    /** Writes the table for the last time, if there is one, and returns its notes for the report. */
     private List<String> finishTable(List<String> notSearched) {
         TableFile table = tableFile;
         if (table == null) {
@@ -192,15 +172,13 @@ final class ExhaustiveRunner {
                 failing);
     }
 
-    /** The results that decide the verdict. Writes the counterexample, if there is one. */
     private List<TestResult> testResults(ExploreReport report, @Nullable Counterexample cex, FailureWriter writer) {
         Design design = check.design();
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));
         }
-        // The user's baseline file lists known failures, which do not fail the command. But the search has stopped at
-        // the failure, and has not tested the states beyond it. So add an INCONCLUSIVE result (Gaps).
+        // A known failure does not fail the command, but the search has not tested the states beyond it.
         boolean stoppedAtKnownFailure = tests.stream().anyMatch(this::isFailureInBaseline);
         if (stoppedAtKnownFailure) {
             tests.add(ModelVerdicts.judge(

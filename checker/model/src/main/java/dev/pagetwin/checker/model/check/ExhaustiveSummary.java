@@ -18,16 +18,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
-/**
- * Writes the texts with which an {@link ExhaustiveCheck} says what it has tested: the heading and the notes of the
- * full report, and the few lines above the verdict. A <em>row</em> is the result of searching one <em>preset</em>,
- * which is a small, named machine configuration.
- */
+/** The texts with which an {@link ExhaustiveCheck} says what it has tested. */
 final class ExhaustiveSummary {
     private final ExhaustiveCheck check;
     private final ExhaustivePlan plan;
 
-    /** The implementation under test. */
     private final Design design;
 
     ExhaustiveSummary(ExhaustiveCheck check) {
@@ -36,7 +31,6 @@ final class ExhaustiveSummary {
         this.design = check.design();
     }
 
-    /** What is searched, for the report's heading. */
     String heading() {
         String symmetry = ", symmetry " + (plan.usesSymmetry() ? "on" : "off");
         if (check.specOnly()) {
@@ -47,11 +41,6 @@ final class ExhaustiveSummary {
         return "design " + design.name() + bug + symmetry;
     }
 
-    /**
-     * The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not.
-     *
-     * @param tableNotes notes on the rows that were reused from an interrupted command
-     */
     List<String> briefLines(ExploreReport report, List<String> tableNotes) {
         List<ExplorationResult> rows = report.searches();
         ScopeSummary scope = new ScopeSummary(describeTested(rows));
@@ -61,7 +50,6 @@ final class ExhaustiveSummary {
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
-        // "Monitors" are the checks of hardware rules. Breaking one of these is no failure, but needs review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
@@ -78,12 +66,10 @@ final class ExhaustiveSummary {
                     "operations that never ran: "
                             + Phrases.first(3, report.coverage().operationsNeverRun()));
         }
-        // The output has a limit on its lines. Leave room for the verdict and one other line. If some items do not fit,
-        // a last line refers to --verbose.
+        // The output has a limit on its lines. Leave room for the verdict and one other line.
         return scope.linesAboveVerdict(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
-    /** Says what was tested: the design or seeded (deliberately planted) bug, the presets, and their largest sizes. */
     private String describeTested(List<ExplorationResult> rows) {
         List<Preset> searched =
                 rows.stream().map(row -> row.settings().preset()).toList();
@@ -100,10 +86,6 @@ final class ExhaustiveSummary {
         return tested + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
     }
 
-    /**
-     * Names the special situations that the searches have reached, such as "two pages in swap at once". Each is the
-     * goal of a <em>widened</em> preset, which is a preset that was enlarged to make that situation possible.
-     */
     private static String describeSituationsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
@@ -119,7 +101,6 @@ final class ExhaustiveSummary {
         return searched.stream().map(Preset::bounds).mapToInt(size).max().orElse(0);
     }
 
-    /** The notes of the full report. */
     List<String> notes(List<ExplorationSettings> searches, List<ExplorationResult> rows, boolean failed) {
         List<String> notes = new ArrayList<>(symmetryNotes(searches));
         notes.addAll(DesignPresets.notes(plan.selectedPresets(), design));
@@ -128,10 +109,6 @@ final class ExhaustiveSummary {
         return notes;
     }
 
-    /**
-     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
-     * allows.
-     */
     private static List<String> notesOnOtherChoices(List<ExplorationResult> rows) {
         long differing =
                 rows.stream().mapToLong(ExplorationResult::stepsWithOtherChoice).sum();
@@ -140,10 +117,6 @@ final class ExhaustiveSummary {
                 : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));
     }
 
-    /**
-     * A note if the user has asked for symmetry reduction, but some searches could not use it. Symmetry reduction
-     * treats states as one if they differ only in the numbering of processes, pages or slots.
-     */
     private List<String> symmetryNotes(List<ExplorationSettings> searches) {
         if (check.symmetry() && !plan.usesSymmetry()) {
             return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());

@@ -29,19 +29,9 @@ import java.io.IOException;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs one exhaustive search, on threads or on a cluster, and shows its progress. The {@link ExplorationSettings}
- * describe the search: the preset (machine configuration), the design and the limits. The progress also goes to a
- * {@link Throughput}, which collects samples for a chart in the HTML report.
- *
- * @param options the settings of a search on threads
- */
+/** Runs one exhaustive search, on threads or on a cluster, and shows its progress. */
 public record Explorer(Options options) {
-    /**
-     * Checks that the design boots and can take a snapshot of its state, which an exhaustive search needs.
-     *
-     * @throws BadInput if it cannot
-     */
+    /** @throws BadInput if it cannot */
     static void requireSnapshots(Design design, Preset preset) {
         try {
             design.boot(preset.bounds()).snapshot();
@@ -53,11 +43,6 @@ public record Explorer(Options options) {
         }
     }
 
-    /**
-     * Searches on a cluster.
-     *
-     * @param modelSource the serializable form of {@code settings}, from which the workers build the model to search
-     */
     ExplorationResult explore(
             ExplorationSettings settings,
             PairModelSource modelSource,
@@ -73,14 +58,12 @@ public record Explorer(Options options) {
         });
     }
 
-    /** Searches on threads. */
     ExplorationResult explore(ExplorationSettings settings, Stop stop, Progress reporter, Throughput throughput) {
         Exploration.Searcher<IOException> onThreads =
                 (model, optionsWithObserver) -> new Search(model, optionsWithObserver).run();
         return explore(settings, options.withStop(stop), reporter, throughput, onThreads);
     }
 
-    /** Adds a progress observer to the options, and lets {@code searcher} run the search with them. */
     private static ExplorationResult explore(
             ExplorationSettings settings,
             Options options,
@@ -102,10 +85,8 @@ public record Explorer(Options options) {
         }
     }
 
-    /** Reports the progress of a search. */
     public static void showProgress(String name, SearchProgress progress, Progress reporter) {
-        // distinct() counts the states reached so far, and queue() the states at the current depth. left() estimates
-        // the remaining states, and is negative until the search can make an estimate.
+        // left() is negative until the search can make an estimate.
         String left = progress.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", progress.left());
         String status = String.format(
                 Locale.ROOT,
@@ -120,8 +101,7 @@ public record Explorer(Options options) {
     }
 
     /**
-     * Searches for the shortest counterexample with the same failure as the file's. Returns null if a limit ended the
-     * search.
+     * Returns null if a limit ended the search.
      *
      * @throws BadInput if the file needs something that an exhaustive search does not support
      */
@@ -132,7 +112,6 @@ public record Explorer(Options options) {
             throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
                     + Output.lowerCaseName(cex.compare()));
         }
-        // A bulk step is a whole call on a range of pages.
         if (cex.ops().stream().map(Raced::withoutRace).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");
         }

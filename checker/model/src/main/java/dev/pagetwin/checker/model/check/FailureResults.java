@@ -32,20 +32,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new failures.
  */
 public final class FailureResults {
-    /**
-     * The end of a sentence that explains the cleanup to the user. The cleanup is the steps that pagetwin appends to
-     * the steps of a user's file or test.
-     */
+    /** The end of a sentence that explains the cleanup to the user. */
     static final String CLEANUP_EXPLANATION =
             "the cleanup, which finishes all calls, reads every page back and frees it.";
 
     private FailureResults() {}
 
-    /**
-     * A text that identifies a kind of failure, whichever step, page or swap slot shows it. The user's baseline file
-     * lists known failures by this text. The text names the fields in which the two models differ, without page or slot
-     * numbers, and then the broken properties.
-     */
+    /** Identifies a kind of failure in a baseline file, whichever step, page or swap slot shows it. */
     public static String signature(Divergence divergence) {
         String fields = divergence.differences().stream()
                 .map(difference -> difference.place().withoutNumbers())
@@ -57,12 +50,7 @@ public final class FailureResults {
         return fields + " (breaks " + String.join(", ", divergence.broken()) + ")";
     }
 
-    /**
-     * The result for a replayed file on which the design has failed.
-     *
-     * @param failure the steps that the design has run: the file's steps, and perhaps steps of the cleanup
-     * @param divergence at which step the design has failed, and how
-     */
+    /** {@code failure} has the file's steps, and perhaps some of the cleanup. */
     static TestResult resultOfReplay(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(failure, recording, design));
@@ -83,7 +71,6 @@ public final class FailureResults {
                 .withLocation(Locations.inDesign(design, lines, Locations.of(divergence, file.name())));
     }
 
-    /** The result of a counterexample that has no file yet. */
     public static TestResult resultWithoutFile(Counterexample cex) {
         return ModelVerdicts.judge(new Diverged(cex.id(), FailureSentence.of(cex)))
                 .withSignature(signature(cex.divergence()));
@@ -95,18 +82,10 @@ public final class FailureResults {
         return file == null ? cex.id() + Counterexamples.EXTENSION : String.valueOf(file.getFileName());
     }
 
-    /** Returns a writer that saves each counterexample in the output directory, in a file named after its id. */
     public static FailureWriter fileWriter(RunContext context) {
         return (cex, design, notes) -> write(cex, design, notes, context);
     }
 
-    /**
-     * Writes a new counterexample to its file, and returns the result. The result's detail has the places to look at,
-     * the steps, the notes, and advice on what to do with the file. If the file cannot be written, the detail has the
-     * counterexample's text instead of the advice.
-     *
-     * @param howFound notes on how the failure was found
-     */
     private static TestResult write(Counterexample cex, Design design, List<String> howFound, RunContext context) {
         // Run the steps once more, so that the user sees what the design prints.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
@@ -142,16 +121,11 @@ public final class FailureResults {
                 .withLocation(Locations.inDesign(design, placesAndNotes, Locations.of(cex, file.toString())));
     }
 
-    /**
-     * Records the machine's states for the report of a failure that cannot be run again here, such as a failure of a
-     * real kernel. The states come from running the same steps on pagetwin's reference implementation. The description
-     * of the failure comes from {@code cex}.
-     */
+    /** For a failure that cannot be run again here, such as a real kernel's, the states come from the reference. */
     public static RecordedRun recordOnReference(Counterexample cex) {
         return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());
     }
 
-    /** The link to a counterexample's HTML report, if there is a counterexample. */
     public static List<RunPage.CexLink> linksToPage(@Nullable Counterexample cex) {
         return cex == null ? List.of() : List.of(CexPage.link(cex));
     }

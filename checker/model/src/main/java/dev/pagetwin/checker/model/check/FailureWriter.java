@@ -8,10 +8,6 @@ import java.util.List;
 /** Keeps the counterexample of a new failure. The command line and JUnit report it differently. */
 @FunctionalInterface
 public interface FailureWriter {
-    /**
-     * Writes the file, and returns {@link FailureResults#resultWithoutFile} with the report as its detail.
-     *
-     * @param notes lines on how the failure was found
-     */
+    /** Writes the file, and returns the result with the report as its detail. {@code notes} say how it was found. */
     TestResult write(Counterexample cex, Design design, List<String> notes);
 }

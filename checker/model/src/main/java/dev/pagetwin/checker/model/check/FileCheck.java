@@ -15,13 +15,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs files as tests, for the command {@code replay}. A file is either a counterexample or a <em>step file</em>, which
- * is a hand-written list of steps.
- *
- * @param selected the design under test, or null. If it is null, a step file runs on pagetwin's reference
- *     implementation, and a counterexample runs on the design or the seeded (deliberately planted) bug that it names
- * @param compare what is compared after each step. If {@code selected} is null, a counterexample uses its own recorded
- *     comparison instead
+ * The command {@code replay}. If {@code selected} is null, a step file runs on the reference, and a counterexample on
+ * the design or seeded bug that it names, with its recorded comparison.
  */
 public record FileCheck(@Nullable Design selected, Compare compare, RunContext context) {
     /**
@@ -44,7 +39,6 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));
     }
 
-    /** Adds an INCONCLUSIVE result if nothing has failed, and important parts of the design were not tested. */
     public static List<TestResult> withUntestedParts(List<TestResult> tests, Design design) {
         List<TestResult> results = new ArrayList<>(tests);
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {

@@ -10,23 +10,15 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Sums up the results of running the user's files as tests. The files are counterexamples, hand-written lists of steps,
- * or litmus tests (short programs of system calls).
- */
+/** Sums up the results of running the user's files as tests. */
 public final class FileResults {
-    /**
-     * The output has a limit on its lines. The summary leaves this many for the result of a single file: one line for
-     * the file's name, and two for its message.
-     */
+    /** The output has a limit on its lines: one is for a file's name, and two are for its message. */
     private static final int LINES_FOR_FILE_RESULT = 3;
 
-    /** The JSON report. {@code summary} holds the designs' notes on what was and was not checked. */
     private record Document(List<String> summary) {}
 
     private FileResults() {}
 
-    /** Counts the results for the last line of the output, as in "3 tests passed, 1 skipped". */
     public static String describeCounts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
         if (result.hasFailed()) {
@@ -56,13 +48,6 @@ public final class FileResults {
         return tests.stream().filter(test -> test.verdict() == verdict).count();
     }
 
-    /**
-     * Packs the results with a summary of what was and was not tested, and with the designs' notes for the JSON
-     * report. If a test has failed unexpectedly, the summary and the notes are left out.
-     *
-     * @param tested what was tested, in words
-     * @param conclusion the text of the last line
-     */
     public static RunResult summarise(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, /* json= */ null, /* html= */ null);
@@ -79,7 +64,6 @@ public final class FileResults {
             scope.add(Heading.NOT_TESTED, design.scope().minorUntestedParts());
             notes.addAll(design.scope().notes());
         }
-        // If some lines do not fit, the summary refers the user to --json.
         List<String> summary = scope.linesAboveVerdict(conclusion, LINES_FOR_FILE_RESULT, "--json");
         return new RunResult(tests, summary, conclusion, new Document(notes), /* html= */ null);
     }

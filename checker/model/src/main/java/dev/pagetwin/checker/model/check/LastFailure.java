@@ -18,23 +18,17 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays the counterexample of an earlier version of a design on the present version, before any search. If the bug is
- * still there, the user hears so at once.
+ * Replays the counterexample of a design's earlier version first, so that the user hears at once if the bug remains.
  */
 public final class LastFailure {
-    /** The contents of the JSON report: the id of the replayed counterexample. */
     private record Document(String replayed) {}
 
     private LastFailure() {}
 
     /**
-     * Replays the steps of {@code last} on the design. If they still fail, shrinks them, writes the new counterexample,
-     * and returns the result of the whole check.
-     *
-     * @return null if the steps pass now, or if their failure is a known one that {@code --baseline} lists
+     * Returns the result of the whole check, or null if the steps pass now or {@code --baseline} lists their failure.
      */
     public static @Nullable RunResult replay(Counterexample last, Design design, Compare compare, RunContext context) {
-        // The zeros are the work done and the total work, which a replay does not count.
         context.progress().at("replaying the last failure", 0, 0);
         TargetReplay replay = Watchdog.watch(() -> TargetReplay.of(last, design, compare));
         Counterexample failed = replay.failure();
@@ -42,8 +36,7 @@ public final class LastFailure {
         if (failed == null || divergence == null || context.baseline().accepts(FailureResults.signature(divergence))) {
             return null;
         }
-        // Shrink the steps again: they may now show another bug, which needs only some of them. The shrinker expects a
-        // failing run of a random search. So present the steps as such a run, on a preset with their own bounds.
+        // Shrink again: the steps may now show another bug, which needs only some of them.
         Preset preset = new Preset(
                 last.preset(),
                 "counterexample bounds",
@@ -54,7 +47,6 @@ public final class LastFailure {
         Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrink(design, failed.compare(), found)
                 .withSource(last.source());
-        // Writing the counterexample's file also gives the failed test to report.
         TestResult test = FailureResults.fileWriter(context).write(shrunk, design, /* notes= */ List.of());
         Document document = new Document(last.id());
         return new RunResult(

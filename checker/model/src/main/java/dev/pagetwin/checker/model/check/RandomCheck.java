@@ -22,18 +22,15 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the command {@code check}, which compares a design with the specification on random steps. Without a design it
- * is the self-test: it tests the reference implementation, and that pagetwin still catches the seeded bugs.
- * {@link CheckRounds} orders the tests, and {@link RandomCheckReporter} says what was and was not tested.
+ * The command {@code check}, which compares a design with the specification on random steps. Without a design it is the
+ * self-test: it tests the reference implementation, and that the seeded bugs are still caught.
  */
 public final class RandomCheck {
-    /** The design that the user has chosen, which may be a built-in one. Null for the self-test. */
+    /** Null for the self-test. */
     private final @Nullable Design chosenDesign;
 
-    /** The design under test: {@link #chosenDesign}, or else the reference implementation. */
     private final Design design;
 
-    /** What is compared after each step. */
     private final Compare compare;
 
     private final Settings settings;
@@ -41,21 +38,15 @@ public final class RandomCheck {
 
     private final long startNanos = System.nanoTime();
 
-    /** Selects the known failures, which are reported but do not stop the search. */
     private final Predicate<RandomSearch.FailingRun> isKnown;
 
-    /** See {@link #reviewNotes()}. */
     private List<String> reviewNotes = List.of();
 
-    /** Gives the number of lines that the caller prints besides the summary. See {@link #leaveRoomFor}. */
     private IntSupplier linesOfCaller = () -> 0;
 
     /**
-     * The options of {@code check} that apply only to a design that runs in this JVM, and not to a real kernel.
-     *
-     * @param presets the names of the presets to test; if empty, the default presets of random tests
-     * @param counterexamples the directory of the user's files to replay, or null
-     * @param remote the cluster to search on, or null
+     * Options for a design in this JVM. Empty {@code presets} mean the defaults, and a null {@code remote} local
+     * threads.
      */
     public record Settings(
             List<String> presets,
@@ -66,7 +57,6 @@ public final class RandomCheck {
                 new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
 
-    /** Creates a check that takes the known failures from the user's baseline file, which lists accepted failures. */
     RandomCheck(@Nullable Design chosenDesign, Compare compare, Settings settings, RunContext context) {
         this(
                 chosenDesign,
@@ -92,20 +82,13 @@ public final class RandomCheck {
     }
 
     /**
-     * Reserves lines of the output for the caller. The output of a PASS has a limit on its lines, so the summary gets
-     * shorter.
-     *
-     * @param lines gives the number of lines to reserve. It is called when the check ends
+     * The output of a PASS has a limit on its lines, so the summary gets shorter. {@code lines} is called at the end.
      */
     public void leaveRoomFor(IntSupplier lines) {
         linesOfCaller = lines;
     }
 
-    /**
-     * Runs all stages, under a {@link Watchdog} for endless loops.
-     *
-     * @throws UnshrunkFailure if the design under test fails in a way that cannot be shrunk
-     */
+    /** @throws UnshrunkFailure if the design under test fails in a way that cannot be shrunk */
     public RunResult run() {
         try {
             return Watchdog.watch(this::runStages);
@@ -136,7 +119,6 @@ public final class RandomCheck {
         return reporter.result(findings, linesOfCaller);
     }
 
-    /** The workers that run the random tests: the cluster's workers if there is a cluster, and else local threads. */
     private BatchWorkers workers() {
         ClusterAndDesignName remote = settings.remote();
         if (remote != null) {
@@ -150,10 +132,7 @@ public final class RandomCheck {
                 context.threads(), Runtime.getRuntime().availableProcessors());
     }
 
-    /**
-     * Notes on the advisory hardware rules that the design has broken. Breaking such a rule is no failure, but needs
-     * review. The list is empty until {@link #run} ends.
-     */
+    /** The advisory hardware rules that the design has broken. Empty until {@link #run} ends. */
     public List<String> reviewNotes() {
         return reviewNotes;
     }

@@ -26,15 +26,7 @@ import java.util.Set;
 import java.util.function.IntSupplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Turns the findings of a {@link RandomCheck} into its result: the tests that decide the verdict, the printed summary,
- * the JSON and the HTML page.
- *
- * @param design the implementation under test
- * @param checksChosenDesign false in pagetwin's self-test, which tests pagetwin's own reference implementation
- * @param selectedPresets the presets (named machine configurations) that the user has asked for, or the defaults
- * @param startNanos the time at which the check began
- */
+/** Turns the findings of a {@link RandomCheck} into its tests, summary, JSON and HTML page. */
 record RandomCheckReporter(
         Design design,
         boolean checksChosenDesign,
@@ -42,17 +34,7 @@ record RandomCheckReporter(
         List<Preset> selectedPresets,
         RunContext context,
         long startNanos) {
-    /**
-     * What the stages of the check have found.
-     *
-     * @param replayer has the results of the replayed counterexample files
-     * @param search has the counts of what the random runs have tested
-     * @param budgeted has the budget of that search, and says how much of it was spent
-     * @param knownFailures the signatures of the known failures that were met, such as those in the baseline file
-     * @param suiteSummary lists the parts of the implementation's test suite that have run; null if it was skipped
-     * @param core the result of searching the small abstract models
-     * @param failure the new failure that has ended the check, or null
-     */
+    /** {@code suiteSummary} is null if the suite was skipped, and {@code failure} if there is no new one. */
     record Findings(
             CexFileReplayer replayer,
             RunSchedule schedule,
@@ -63,7 +45,6 @@ record RandomCheckReporter(
             CoreReport core,
             @Nullable ShrunkFailure failure) {}
 
-    /** @param linesOfCaller gives the number of lines that the caller prints besides the summary */
     RunResult result(Findings findings, IntSupplier linesOfCaller) {
         List<TestResult> tests = testsOfStages(findings);
         RandomCheckSummary summary = new RandomCheckSummary(design, checksChosenDesign, selectedPresets);
@@ -90,15 +71,13 @@ record RandomCheckReporter(
                 verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
     }
 
-    /** The new failure, if there is one, then the results of the files, and then the known failures. */
     private static List<TestResult> testsOfStages(Findings findings) {
         List<TestResult> tests = new ArrayList<>(findings.replayer().tests());
         ShrunkFailure failure = findings.failure();
         if (failure != null) {
             tests.add(0, failure.testResult());
-            // Each seeded (deliberately planted) bug builds on the reference implementation. If that is broken, the
-            // files of many seeded bugs no longer fail as recorded. Drop their results, which would bury the real
-            // failure. The last line of the output still counts them.
+            // If the reference is broken, many seeded bugs no longer fail as recorded, and would bury the real failure.
+            // The last line of the output still counts them.
             tests.removeAll(findings.replayer().notReproduced());
         }
         for (String signature : findings.knownFailures()) {
@@ -117,9 +96,7 @@ record RandomCheckReporter(
                 context.seed(),
                 findings.budgeted().describeBudget(),
                 checksChosenDesign ? withBugRuns(fileCounts, findings.schedule(), search) : fileCounts,
-                // The machines of realistic size that the search has tested.
                 progress.describeStressRuns(),
-                // The small cases that the search has tested exhaustively.
                 progress.describeExhaustiveRuns(),
                 findings.suiteSummary(),
                 findings.core(),
@@ -132,7 +109,7 @@ record RandomCheckReporter(
                 untested);
     }
 
-    /** The random search begins by replaying the seeded bugs that apply. This adds those replays to the counts. */
+    /** The random search begins by replaying the seeded bugs that apply. Count those too. */
     private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
         int replayed = (int) Math.min(search.runs(), schedule.replayCount());

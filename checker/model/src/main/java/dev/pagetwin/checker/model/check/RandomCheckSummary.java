@@ -16,28 +16,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntSupplier;
 
-/**
- * Writes the texts with which a {@link RandomCheck} says what it has and has not tested: the lines above the verdict,
- * and the notes of the full report.
- *
- * @param design the implementation under test
- * @param checksChosenDesign false in pagetwin's self-test, which tests the reference implementation
- * @param selectedPresets the named machine configurations that the user has selected, or the defaults
- */
+/** The texts with which a {@link RandomCheck} says what it has and has not tested. */
 record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset> selectedPresets) {
-    /** The lines above the verdict with {@code --verbose}. */
     List<String> verboseLines(CheckReport report) {
         List<String> lines = new ArrayList<>(CheckText.details(report));
         lines.addAll(CheckText.scope(report).lines());
         return lines;
     }
 
-    /**
-     * The lines above the verdict without {@code --verbose}.
-     *
-     * @param leftOut the kinds of run that the search did not get to
-     * @param linesOfCaller gives the number of lines that the caller of the check prints besides these
-     */
     List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
         ScopeSummary scope = CheckText.scope(report);
         if (report.failure() != null || report.hasEndedAtAFile()) {
@@ -48,24 +34,17 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
         report.replayed().skippedByReason().keySet().stream()
                 .filter(reason -> checksChosenDesign || !reason.endsWith("pagetwin linux replay"))
                 .forEach(skipReasons::add);
-        // monitorsForReview() names the broken hardware rules that are no failure, but need review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
                 .add(Heading.NOT_TESTED, design.scope().minorUntestedParts())
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(skipReasons))
-                // The probe measures which parts of the design's own code have run.
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
         // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
         int otherLines = 1 + linesOfCaller.getAsInt();
         return scope.linesAboveVerdict(report.conclusion(), otherLines, "--verbose");
     }
 
-    /**
-     * The notes of the full report, for {@code --verbose}, JSON and HTML.
-     *
-     * @param extraSteps how many steps the search has run beyond its budget
-     */
     List<String> notes(long extraSteps, Coverage coverage, boolean failed) {
         List<String> notes = new ArrayList<>();
         if (extraSteps > 0) {
@@ -84,10 +63,6 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
         return notes;
     }
 
-    /**
-     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
-     * allows.
-     */
     private static List<String> notesOnOtherChoices(Coverage coverage) {
         List<String> differing = coverage.operationsUnlikeReference();
         return differing.isEmpty()

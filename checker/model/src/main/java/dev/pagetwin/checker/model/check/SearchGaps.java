@@ -7,20 +7,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Tells what a random search should have tested, but has not tested yet. Such a <em>gap</em> is an operation that never
- * ran, or a required situation that never arose.
- *
- * @param checksChosenDesign false in pagetwin's self-test. A design that the user has chosen
- *     can make some operations impossible, and those do not count as gaps
+ * The required operations and situations that a search has not reached yet. Operations that a chosen design makes
+ * impossible do not count.
  */
 record SearchGaps(RandomSearch search, boolean checksChosenDesign) {
-    /** Whether something required is missing, or a condition that the design expects to hold sometimes never held. */
     boolean hasGap() {
         return !requiredButMissing().isEmpty()
                 || !search.coverage().conditionsNeverMet().isEmpty();
     }
 
-    /** The tiny presets (named machine configurations) among these that enable an operation that never ran. */
     List<Preset> presetsForMissingOperations(List<Preset> presets) {
         List<String> missing = requiredButMissing();
         return presets.stream()
@@ -28,7 +23,6 @@ record SearchGaps(RandomSearch search, boolean checksChosenDesign) {
                 .toList();
     }
 
-    /** The names of the required operations that never ran, and of the required properties that never applied. */
     private List<String> requiredButMissing() {
         return new UnreachedCoverage(search.rows(), search.coverage(), checksChosenDesign).requiredButMissing();
     }

@@ -23,37 +23,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Replays the counterexample files of <em>seeded bugs</em>, which pagetwin keeps on purpose. Such a file passes if its
- * steps still fail as recorded, and pass on the reference design. This class also remembers which bugs were reproduced,
- * for the summary.
- */
+/** A seeded bug's file passes if its steps still fail as recorded, and pass on the reference design. */
 final class SeededBugReplayer {
-    /** Compares the run of a seeded bug with what its file records. */
     private final Replay verifier = new Replay(Run::of);
 
-    /** See {@link #notReproduced()}. */
     private final List<TestResult> notReproduced = new ArrayList<>();
 
-    /** The ids of the seeded bugs that have failed as recorded. */
     private final Set<String> reproducedBugIds = new HashSet<>();
 
     /**
-     * Checks that a seeded bug still fails. If it fails as recorded, and only details such as the wording differ, the
-     * file passes with a remark that it is out of date.
+     * If only details such as the wording differ, the file passes with a remark that it is out of date.
      *
-     * @param design the implementation that has the bug
      * @throws BadInput if the replay would take too long
      */
     TestResult replay(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
         CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToRun(cex));
-        // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
-        // check, which tests only the results and the failure.
+        // findings() is strict. reproduces() tests only the results and the failure.
         List<String> problems = verifier.findings(cex, design, Designs.reference());
         String message = String.join("; ", problems);
         if (!problems.isEmpty() && !Reproduction.reproduces(cex, design, Designs.reference())) {
-            // The signature is the text by which a user can list this failure as known.
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withDetail("If the file is out of date, record it again or delete it.")
                     .withSignature(cex.id() + ": " + message)
@@ -68,12 +57,10 @@ final class SeededBugReplayer {
         return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ true, sentence + outdated));
     }
 
-    /** The results of the files whose seeded bugs did not show as recorded. */
     List<TestResult> notReproduced() {
         return notReproduced;
     }
 
-    /** For the id of each seeded bug, whether a file has reproduced the bug. */
     Map<String, Boolean> isReproducedById() {
         Map<String, Boolean> isReproducedById = new LinkedHashMap<>();
         SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproducedBugIds.contains(bug.id())));

@@ -20,15 +20,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Writes and reports the result of the command {@code shrink}. The command ends with one of {@link #doesNotReproduce},
- * {@link #notProven} and {@link #write}.
- *
- * @param path the input file, or {@code -} for standard input
- * @param original the counterexample that was read from there
- */
+/** Writes and reports the result of {@code shrink}. */
 record ShrinkResults(Path path, CexFile original, RunContext context) {
-    /** The file does not fail as recorded. {@code found} is the failure that it has instead, or null. */
     RunResult doesNotReproduce(@Nullable Divergence found) {
         String instead = found == null ? "all steps pass" : "it " + found.summary();
         RecordedFailure evidence =
@@ -36,19 +29,13 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
         return result(ModelVerdicts.judge(evidence), /* json= */ null);
     }
 
-    /** The exhaustive search for the shortest counterexample did not finish. */
     RunResult notProven() {
         String reason = context.stop().shouldStop() ? "interrupted" : "a limit was reached";
         Shrunk evidence = new Shrunk(original.name(), /* finished= */ false, "not proven minimal: " + reason);
         return result(ModelVerdicts.judge(evidence), /* json= */ null);
     }
 
-    /**
-     * Writes the shrunk counterexample to the output directory. Writes nothing if that would only put a copy beside
-     * the input.
-     *
-     * @param proven whether an exhaustive search has shown that no counterexample is shorter
-     */
+    /** Writes nothing if that would only put a copy beside the input. */
     RunResult write(Counterexample shrunk, boolean proven) {
         Counterexample before = original.counterexample();
         String text = Counterexamples.print(shrunk);
@@ -83,7 +70,6 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
                 json);
     }
 
-    /** A name made of that of the input file or, for standard input, of the counterexample's id. */
     private String outputFileName() {
         boolean isStandardInput = path.toString().equals("-");
         if (isStandardInput) {
@@ -96,6 +82,5 @@ record ShrinkResults(Path path, CexFile original, RunContext context) {
         return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, /* html= */ null);
     }
 
-    /** The JSON report, with the numbers of steps before and after shrinking. */
     private record Document(int before, int after, CexJson counterexample) {}
 }

@@ -18,21 +18,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * The failure that has ended a {@link RandomCheck}. The factory methods shrink the failure, and write its
- * counterexample file.
- *
- * @param testResult the failed test that the user sees
- * @param forReport the same failure, in the form that the {@link CheckReport} needs
- */
+/** The failure that has ended a {@link RandomCheck}, shrunk and written to its file. */
 record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
-    /**
-     * Shrinks a failure of the random search. If the result is still long, searches for another failing run that is
-     * shorter.
-     *
-     * @param schedule the runs of the search that has found the failure
-     * @param isNew whether a failure is not already known. Only a new failure may replace {@code found}
-     */
+    /** If the result is still long, searches for a shorter failure that {@code isNew} accepts. */
     static ShrunkFailure ofRandomSearch(
             RunSchedule schedule,
             RandomSearch.FailingRun found,
@@ -44,15 +32,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         return shrinkAndWrite(schedule.design(), schedule.compare(), found, shrinking, context);
     }
 
-    /**
-     * Shrinks the failure that the test suite has found, or returns null if the suite has passed.
-     *
-     * <p>The suite tests pagetwin's reference implementation, and other designs that build on it. If such a design has
-     * failed, its steps are first tried on the reference implementation. If they fail there too, the bug is in the
-     * reference implementation, so they are shrunk on the reference implementation.
-     *
-     * @param compare what is compared after each step of the reference implementation
-     */
+    /** Steps that fail on the reference implementation too show a bug of the reference, and are shrunk there. */
     static ShrunkFailure ofSuite(SuiteCheck.Failure suite, Compare compare, RunContext context) {
         PlannedRun failedRun = suite.run();
         RandomSearch.FailingRun found = suite.found();
@@ -63,7 +43,6 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         return shrinkOnce(failedRun.design(), failedRun.compare(), found, context);
     }
 
-    /** Shrinks a failure, without searching for another failing run that is shorter. */
     private static ShrunkFailure shrinkOnce(
             Design design, Compare compare, RandomSearch.FailingRun found, RunContext context) {
         RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
@@ -80,7 +59,6 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         context.progress().at(activity, /* steps= */ 0, /* max= */ 0);
         try {
             Counterexample cex = shrinking.get();
-            // The user can list known failures in a baseline file. The signature is this failure's text for that list.
             String signature = FailureResults.signature(found.divergence());
             TestResult written = FailureResults.fileWriter(context).write(cex, design, /* notes= */ List.of());
             String fileName = FailureResults.fileName(written, cex);

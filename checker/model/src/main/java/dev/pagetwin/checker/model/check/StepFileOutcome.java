@@ -35,9 +35,8 @@ public sealed interface StepFileOutcome {
     record Diverged(Bounds bounds, Run run, LineResults lines, boolean inCleanup) implements StepFileOutcome {}
 
     /**
-     * The design has agreed with the specification, so the file's lines decide the result.
-     *
-     * @param run the file's steps up to its first wrong result, without the cleanup
+     * The design has agreed, so the file's lines decide. {@code run} ends at the first wrong result, without the
+     * cleanup.
      */
     record Agreed(Bounds bounds, Run run, TakenSteps taken, TestResult result) implements StepFileOutcome {
         /** The results that decide the verdict, which they all share. Untested parts of the design count too. */

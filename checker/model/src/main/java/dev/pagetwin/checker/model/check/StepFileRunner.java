@@ -20,7 +20,6 @@ import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
@@ -30,12 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Runs a <em>step file</em>, which is a hand-written list of steps, on a design and on the specification side by side.
- * The {@link Cleanup} follows: it finishes all calls, reads every page back and frees it, which can reveal a further
- * failure. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample. If
- * only a line's expected result is wrong, the shrunk steps are written as a step file.
- */
+/** Runs a hand-written list of steps and the cleanup on the twin. A failure is shrunk and written to a file. */
 public final class StepFileRunner {
     private final Design design;
     private final Compare compare;
@@ -47,16 +41,12 @@ public final class StepFileRunner {
         this.context = context;
     }
 
-    /**
-     * Whether a file is a step file. The extension is checked before the contents, because a short litmus test (a
-     * program of system calls) can look like a step file.
-     */
+    /** The extension is checked before the contents, because a short litmus test can look like a step file. */
     public static boolean isStepFile(Path file) {
         return CexFiles.hasSuffix(file.toString(), StepFile.EXTENSION)
                 || (Files.isRegularFile(file) && Files.isReadable(file) && isStepFile(CexFiles.readUnparsed(file)));
     }
 
-    /** Like {@link #isStepFile(Path)}, for input that has been read, such as standard input. */
     public static boolean isStepFile(CexFiles.Input input) {
         if (CexFiles.hasSuffix(input.name(), StepFile.EXTENSION)) {
             return true;
@@ -130,14 +120,11 @@ public final class StepFileRunner {
         return context.tryWrite(() -> Output.writeOwn(file, text)) ? test.withCounterexample(file) : test;
     }
 
-    /** Shrinks a failed run, and writes its counterexample. */
     private TestResult shrinkAndWrite(String name, StepFileOutcome.Diverged diverged) {
         Run failed = diverged.run();
         List<String> notes = diverged.inCleanup()
                 ? Wrap.words("", "The steps of " + name + " fail in " + FailureResults.CLEANUP_EXPLANATION)
                 : List.of();
-        // The shrinker needs a preset (a machine with a set of operations). Make one that has this file's machine, and
-        // allows every operation.
         Preset preset = new Preset(
                 /* name= */ String.valueOf(Path.of(name).getFileName()),
                 /* description= */ name,

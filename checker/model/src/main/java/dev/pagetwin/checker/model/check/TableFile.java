@@ -25,28 +25,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes the file of {@code explore --table}, which has one row for each search, and lets an interrupted command
- * resume.
- *
- * <p>The table is written again after each search. A row holds too little to rebuild the report, so the full result of
- * a search that has finished without a failure is also saved, as a JSON file in the directory {@code FILE.unfinished}.
- * The name of the JSON file is a digest of the code and of the search's parameters. So a later command reuses a result
- * only if both are unchanged. The directory is deleted when the searches end without an interrupt.
+ * Writes the file of {@code explore --table}, and lets an interrupted command resume. A row holds too little to rebuild
+ * the report, so each finished search is also saved as JSON in {@code FILE.unfinished}. Its name is a digest of the
+ * code and the parameters, so it is reused only if both are unchanged.
  */
 final class TableFile {
     private final Path file;
     private final Path savedResultsDirectory;
     private final ExploreTable table;
 
-    /** The digest of pagetwin's and the design's code; null if results of this design cannot be reused. */
+    /** Null if results of this design cannot be reused. */
     private final @Nullable String codeDigest;
 
     private int reusedRows;
 
-    /** The JSON form of a finished search, with the memory and the time that it took. */
     private record SavedResult(SearchResult outcome, long bytes, long nanos) {}
 
-    /** @param requiresEveryOperation whether a search must have run every operation that it enables at least once */
     TableFile(Path file, Design design, boolean requiresEveryOperation) {
         this.file = file;
         this.savedResultsDirectory = Path.of(file + ".unfinished");
@@ -54,10 +48,7 @@ final class TableFile {
         this.codeDigest = digestOf(design);
     }
 
-    /**
-     * A digest of pagetwin's code and the design's code, or null if results of this design cannot be reused. For
-     * example, the report for a design in C says which lines have run, and a saved result does not record that.
-     */
+    /** Null if results cannot be reused. For example, a saved result does not record which lines of C have run. */
     private static @Nullable String digestOf(Design design) {
         // One class each from the specification, the implementation and the checker.
         List<Path> pagetwinCode = ClassFiles.locationsOf(Machine.class, Kernel.class, TableFile.class);
@@ -70,7 +61,6 @@ final class TableFile {
         return isBuiltIn ? ClassFiles.digest(pagetwinCode) : null;
     }
 
-    /** The file for the full result of a search, or null if results cannot be reused. */
     private @Nullable Path savedFile(ExplorationSettings settings) {
         Design design = settings.design();
         String digest = codeDigest;
@@ -88,10 +78,6 @@ final class TableFile {
         return savedResultsDirectory.resolve(name + ".json");
     }
 
-    /**
-     * If an earlier command has saved the result of this search, adds that result to the table and returns it.
-     * Otherwise returns null.
-     */
     @Nullable
     ExplorationResult reuseSavedRow(ExplorationSettings settings) {
         Path source = savedFile(settings);
@@ -106,7 +92,7 @@ final class TableFile {
         return row;
     }
 
-    /** Reads a saved result. Returns null if the file is damaged, so that the search runs again. */
+    /** Returns null if the file is damaged, so that the search runs again. */
     private static @Nullable SavedResult read(Path source) {
         try {
             SavedResult saved = new Gson().fromJson(Files.readString(source), SavedResult.class);
@@ -116,17 +102,11 @@ final class TableFile {
         }
     }
 
-    /**
-     * Adds a new row, and writes the table.
-     *
-     * @param presetsNotSearched the presets (machine configurations) that have yet to be searched
-     * @throws BadInput if a file cannot be written
-     */
+    /** @throws BadInput if a file cannot be written */
     void add(ExplorationResult row, List<String> presetsNotSearched) {
         table.add(row);
         Path target = savedFile(row.settings());
-        // A search is finished if it has visited every state, or has passed its limit on states. Any other search was
-        // cut short by a failure, an interrupt or a full heap, so a later command must run it again.
+        // Any other search was cut short by a failure, an interrupt or a full heap, so it must run again.
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
                 || row.outcome().distinctStates() > row.settings().maxStates();
         if (target != null && finished && row.failingSteps() == null) {
@@ -136,8 +116,7 @@ final class TableFile {
     }
 
     /**
-     * Writes the table for the last time. Unless the search was interrupted, the saved results are deleted, so the next
-     * command starts from the first row again.
+     * Unless interrupted, deletes the saved results, so that the next command starts from the first row.
      *
      * @throws BadInput if a file cannot be written
      */
@@ -161,7 +140,6 @@ final class TableFile {
         }
     }
 
-    /** A note for the report on how many rows were reused; empty if no row was. */
     List<String> notes() {
         return reusedRows == 0
                 ? List.of()

@@ -12,14 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The tests that a command has refused or skipped. Each gets a result of its own, and the other tests still run. */
+/** The tests that a command has refused or skipped. The other tests still run. */
 public final class UnrunFiles {
     public static final String NEEDS_RUN = "a litmus test needs pagetwin linux run";
 
     private final List<TestResult> results = new ArrayList<>();
     private final List<String> errors = new ArrayList<>();
 
-    /** Runs the action, and refuses the test of this name in the file if the action finds bad input. */
     public void attempt(String name, Path file, Runnable action) {
         try {
             action.run();
@@ -30,7 +29,6 @@ public final class UnrunFiles {
         }
     }
 
-    /** Records a test that is for another command. */
     public void skip(String name, String reason) {
         results.add(ModelVerdicts.judge(new Inapplicable(name, reason)));
     }
@@ -43,11 +41,7 @@ public final class UnrunFiles {
         return !errors.isEmpty();
     }
 
-    /**
-     * Ends a command that has nothing to run.
-     *
-     * @throws BadInput if a test was refused, and there is no other
-     */
+    /** @throws BadInput if a test was refused, and there is no other */
     public void rejectIfNothingRuns(int otherTests) {
         if (otherTests == 0 && hasErrors()) {
             throw new BadInput(errors);
@@ -59,7 +53,6 @@ public final class UnrunFiles {
         errors.forEach(context.errors());
     }
 
-    /** Reports the errors, and adds the results to those of the tests that have run. */
     public RunResult addTo(RunResult run, RunContext context) {
         reportErrors(context);
         if (results.isEmpty()) {

@@ -4,12 +4,9 @@ import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.impl.Kernel;
 import java.util.function.IntSupplier;
 
-/**
- * Records the calls between one kernel and its design, one step at a time. The caller boots the kernel through the
- * tracer, and then calls {@link #start} and {@link #stop} around each step.
- */
+/** Records the calls between one kernel and its design. Call {@link #start} and {@link #stop} around each step. */
 public interface CallTracer extends StepListener {
-    /** How much of a step is recorded. Each level includes those before it. */
+    /** Each level includes those before it. */
     enum Level {
         NOTHING,
         /** Hooks and services, with their arguments and results. */
@@ -20,15 +17,12 @@ public interface CallTracer extends StepListener {
         DETAILS_AND_QUERIES
     }
 
-    /** Boots the kernel whose calls are recorded. */
     Kernel boot();
 
     /** Sets what counts the hardware events of the running step. */
     void countEventsBy(IntSupplier counter);
 
-    /** Starts to record the next step. */
     void start(Level level);
 
-    /** Stops recording, and returns the calls since {@link #start}. */
     TracedStep stop();
 }

@@ -24,7 +24,6 @@ import java.util.zip.ZipFile;
 public final class ClassFiles {
     private ClassFiles() {}
 
-    /** The path that a {@code file:} URL names. */
     public static Path pathOf(URL file) {
         try {
             return Path.of(file.toURI());
@@ -34,7 +33,6 @@ public final class ClassFiles {
         }
     }
 
-    /** The jars or directories that hold these classes. */
     public static List<Path> locationsOf(Class<?>... classes) {
         Set<Path> entries = new LinkedHashSet<>();
         for (Class<?> type : classes) {
@@ -48,10 +46,8 @@ public final class ClassFiles {
     }
 
     /**
-     * A digest of the class files in the directories, and of the contents of the jars. A jar's directory {@code
-     * spec-site} is left out. It includes a table of search results, and new results must not count as changed code.
+     * Leaves out a jar's {@code spec-site}: it has a table of search results, which must not count as changed code.
      *
-     * @param entries the jars and directories of a class path
      * @throws BadInput if an entry cannot be read
      */
     public static String digest(List<Path> entries) {
@@ -74,11 +70,7 @@ public final class ClassFiles {
         return Digest.of(parts.toArray(String[]::new));
     }
 
-    /**
-     * The files below a directory whose names end in {@code suffix}, sorted.
-     *
-     * @throws BadInput if the directory cannot be read
-     */
+    /** @throws BadInput if the directory cannot be read */
     public static List<Path> filesIn(Path directory, String suffix) {
         try (Stream<Path> files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
             return files.filter(file -> file.toString().endsWith(suffix) && Files.isRegularFile(file))

@@ -4,15 +4,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Where the code of a design comes from. Reports use this to name the design, to find its source files, and to print a
- * command that loads it again.
- *
- * <p>The default methods describe a design that is compiled into pagetwin. A design that was loaded from a Java
- * class overrides them.
- */
+/** Where a design's code comes from, for reports. The defaults describe a design that is compiled into pagetwin. */
 public interface DesignOrigin {
-    /** The origin of a design for which no class was loaded at run time. */
     DesignOrigin BUILT_IN = new DesignOrigin() {};
 
     /** The classes that were loaded to make the design, without those that they use. */
@@ -20,12 +13,11 @@ public interface DesignOrigin {
         return List.of();
     }
 
-    /** Finds a source file that a report on the design names. Returns null if the file is not found. */
     default @Nullable Path findSource(String file) {
         return SourceFileSearch.findOwnFile(file);
     }
 
-    /** The command-line arguments that load the design again, unquoted. Empty if no arguments are known to do so. */
+    /** The unquoted arguments that load the design again. Empty if none are known. */
     default List<String> loadArguments() {
         return List.of();
     }

@@ -3,12 +3,8 @@ package dev.pagetwin.checker.model.code;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Says what the runs so far have tested of a design (the implementation under test), and what they have not. A check
- * asks after its last run, and puts the answers into its verdict and its report. By default, each answer is empty.
- */
+/** Says what the runs so far have and have not tested of a design. A check asks after its last run. */
 public interface DesignScope {
-    /** The scope of a design that has nothing to report. */
     DesignScope NO_REMARKS = new DesignScope() {};
 
     // ---- answers that can turn a PASS into INCONCLUSIVE
@@ -18,22 +14,18 @@ public interface DesignScope {
         return List.of();
     }
 
-    /**
-     * The important parts of the design that no run has tested. If there are any, a check without a failure is
-     * INCONCLUSIVE.
-     */
+    /** If there are any, a check without a failure is INCONCLUSIVE. */
     default List<String> untestedParts() {
         return List.of();
     }
 
     // ---- answers that are only printed
 
-    /** Lines of advice that show the author how to test the {@link #untestedParts}. */
     default List<String> adviceForUntestedParts() {
         return List.of();
     }
 
-    /** Short phrases for the minor parts that no run has tested. A PASS lists them as "not tested". */
+    /** A PASS lists these as "not tested". */
     default List<String> minorUntestedParts() {
         return List.of();
     }

@@ -23,46 +23,28 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Counts what a search for bugs has exercised. The main counts are:
- *
- * <ul>
- *   <li>For each operation, such as {@code mmap}: how many of its steps completed, failed with an errno, or were
- *       rejected by the specification as impossible.
- *   <li>For each property: how often its precondition held. A property whose precondition never held was not tested. A
- *       property is an invariant or a <em>monitor</em>, which is a rule about the PTE writes, TLB flushes and other
- *       hardware events of a step.
- * </ul>
- *
- * <p>The <em>design</em> is the code under test, which manages memory tags. Where the specification leaves a choice, a
- * design may choose differently from pagetwin's own implementation, the <em>reference</em>.
+ * Counts what a search has exercised: each operation's results, and how often each property's precondition held. A
+ * property whose precondition never held was not tested.
  */
 public final class Coverage implements RunObserver, Serializable {
     private static final long serialVersionUID = 1L;
 
-    /** The counts of each operation, by its name. */
     private final TreeMap<String, Counts> operations = new TreeMap<>();
-    /** How often the precondition of each property held, by the property's name. */
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
-    /** How often contpte blocks were folded, unfolded or otherwise changed. */
     private final EnumMap<BlockChange, Long> contpteBlockChanges = new EnumMap<>(BlockChange.class);
 
     private final RaceCoverage races = new RaceCoverage();
 
-    /** The operations in which the design made another legal choice than the reference. */
     private final TreeSet<String> operationsUnlikeReference = new TreeSet<>();
 
-    /** The names of the violated monitors that are only warnings: they fail no step, but ask for a human's review. */
+    /** Violated monitors that fail no step, but ask for a human's review. */
     private final TreeSet<String> monitorsForReview = new TreeSet<>();
 
-    /**
-     * The design's author can declare conditions that a search should reach at least once. This map says for each
-     * condition whether it has ever held.
-     */
+    /** Whether each of the design's own conditions has ever held. */
     private final TreeMap<String, Boolean> conditions = new TreeMap<>();
 
     private long steps;
 
-    /** How often an operation completed, failed or was rejected. */
     public static final class Counts implements Serializable {
         private static final long serialVersionUID = 1L;
 
@@ -79,7 +61,6 @@ public final class Coverage implements RunObserver, Serializable {
             return failed;
         }
 
-        /** Rejections by reason, in the order of the reasons. */
         public Map<Rejection, Long> rejected() {
             return rejected;
         }
@@ -89,7 +70,6 @@ public final class Coverage implements RunObserver, Serializable {
         }
     }
 
-    /** Empty coverage, with a zero count for every operation and property. */
     public Coverage() {
         for (OpKind kind : Ops.KINDS) {
             operations.put(kind.name(), new Counts());
@@ -106,8 +86,7 @@ public final class Coverage implements RunObserver, Serializable {
     public void onStep(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        // RaceCoverage counts the steps that run while other work is in progress. Finding that work scans the
-        // state, which is too slow on a large machine. A Bulk step, a whole call on many pages, is left out too.
+        // Finding the work in progress scans the state, which is too slow on a large machine.
         boolean countsRaces =
                 !(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds());
         if (countsRaces) {
@@ -146,12 +125,10 @@ public final class Coverage implements RunObserver, Serializable {
         monitorsForReview.add(monitor);
     }
 
-    /** A note for the user about each monitor in {@link #monitorsForReview()}. */
     public List<String> reviewNotes() {
         return monitorsForReview.stream().map(HardwareRules::reviewNote).toList();
     }
 
-    /** The names of the violated monitors that are only warnings. */
     public List<String> monitorsForReview() {
         return List.copyOf(monitorsForReview);
     }
@@ -161,7 +138,6 @@ public final class Coverage implements RunObserver, Serializable {
         return List.copyOf(operationsUnlikeReference);
     }
 
-    /** The design's own conditions that never held, sorted. */
     public List<String> conditionsNeverMet() {
         return conditions.entrySet().stream()
                 .filter(entry -> !entry.getValue())
@@ -169,7 +145,6 @@ public final class Coverage implements RunObserver, Serializable {
                 .toList();
     }
 
-    /** Adds to an operation's completed, failed and rejected counts. */
     public void addOperationCounts(String operation, long completed, long failed, Map<Rejection, Long> rejected) {
         Counts counts = counts(operation);
         counts.completed += completed;
@@ -184,7 +159,6 @@ public final class Coverage implements RunObserver, Serializable {
         return operations.computeIfAbsent(operation, _ -> new Counts());
     }
 
-    /** Merges the coverage of another search. */
     public void add(Coverage other) {
         other.operations.forEach(
                 (name, added) -> addOperationCounts(name, added.completed, added.failed, added.rejected));
@@ -196,12 +170,10 @@ public final class Coverage implements RunObserver, Serializable {
         other.conditions.forEach(this::onConditionChecked);
     }
 
-    /** Race coverage: the operations that ran while another was in progress. */
     public RaceCoverage races() {
         return races;
     }
 
-    /** How often contpte blocks changed in each way; empty if no block was ever formed. */
     public Map<BlockChange, Long> contpteBlockChanges() {
         return contpteBlockChanges;
     }
@@ -210,12 +182,10 @@ public final class Coverage implements RunObserver, Serializable {
         return steps;
     }
 
-    /** Counts per operation, sorted by name. */
     public Map<String, Counts> operations() {
         return operations;
     }
 
-    /** How often each property's precondition held, sorted by name. */
     public Map<String, Long> preconditions() {
         return preconditions;
     }

@@ -5,13 +5,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists the combinations of an operation and an {@link InFlight} activity that the specification rules out, each with
- * its reason. {@link RaceCoverage} does not report these as gaps, and does report one that occurs after all.
+ * The races that the specification rules out. {@link RaceCoverage} does not report them as gaps, but does if they
+ * occur.
  */
 public final class ImpossibleRaces {
     private ImpossibleRaces() {}
 
-    /** Operations that cannot run during an in-progress activity, and the reason. */
     private record Rule(String inFlight, Set<String> kinds, String why) {}
 
     private static final List<Rule> RULES = List.of(
@@ -26,7 +25,6 @@ public final class ImpossibleRaces {
                     Set.of("unuse", "shmem.unuse", "swapoff.finish", "swapoff.interrupt"),
                     "these are steps of swapoff, which first drains and disables the swap slot cache"));
 
-    /** Why the race is impossible, or null if no rule excludes it. */
     public static @Nullable String whyImpossible(RaceCoverage.Race race) {
         for (Rule rule : RULES) {
             if (rule.inFlight().equals(race.inFlight().name())

@@ -11,29 +11,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/**
- * An activity that lasts for several steps of the model, so that other operations can race with it. {@link
- * RaceCoverage} counts which operations have run during which activities. An activity is a system call or page fault (a
- * {@link Call}), a folio lock, writeback, a swap slot that waits in the slot cache to be freed, a page pin or a
- * swapoff.
- *
- * @param name the name in reports
- * @param test whether the activity is in progress in a state
- */
+/** An activity that lasts for several steps, so that other operations can race with it. */
 public record InFlight(String name, Predicate<Machine> test) {
-    /** All activities, in three groups: one for each kind of call, one for each kind of folio lock, and the others. */
+    /** Three groups: the kinds of call, the kinds of folio lock, and the others. */
     public static final List<InFlight> ALL = all();
 
-    /** The index in {@link #ALL} of the first folio lock. */
     private static final int FIRST_LOCK = Call.class.getPermittedSubclasses().length;
 
-    /** The index in {@link #ALL} of the third group. The 1 is for {@code FolioLock.NONE}, which is no activity. */
+    /** The 1 is for {@code FolioLock.NONE}, which is no activity. */
     private static final int FIRST_OTHER = FIRST_LOCK + FolioLock.values().length - 1;
 
-    /**
-     * The activities in progress, as a mask in which bit i stands for {@code ALL.get(i)}. For speed, this skips the
-     * group of calls if no call is in progress, and the group of locks if no folio is locked.
-     */
+    /** A mask in which bit i stands for {@code ALL.get(i)}. For speed, this skips the groups that cannot apply. */
     static long activeIn(Machine m) {
         boolean anyCall = m.mms().any(mm -> mm.call() != null);
         boolean anyLock = m.folios().any(Folio::locked);

@@ -12,22 +12,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Counts which races a test has covered. A <em>race</em> is a pair: an activity that is in progress, such as a fork or
- * writeback ({@link InFlight}), and a kind of operation that runs meanwhile, such as {@code reclaim.unmap}. So this is
- * about the order of whole steps, and not about what another CPU does within one step.
+ * Counts which kinds of operation have run during which {@link InFlight} activities. This is about the order of whole
+ * steps, not about what another CPU does within one.
  */
 public final class RaceCoverage implements Serializable {
     private static final long serialVersionUID = 1L;
 
-    /** The index of each kind of operation in {@link Ops#KINDS}, which is its column in the table of counts. */
     private static final Map<OpKind, Integer> COLUMNS = IntStream.range(0, Ops.KINDS.size())
             .boxed()
             .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
 
-    /** How often each race occurred, with a row for each activity and a column for each kind of operation. */
+    /** A row for each activity, and a column for each kind of operation. */
     private final long[][] counts = new long[InFlight.ALL.size()][Ops.KINDS.size()];
 
-    /** A race between an operation and an in-progress activity. */
     public record Race(InFlight inFlight, OpKind kind) {
         @Override
         public String toString() {
@@ -35,7 +32,6 @@ public final class RaceCoverage implements Serializable {
         }
     }
 
-    /** Counts a step once for each activity that was in progress before it. */
     void count(Machine before, OpKind kind) {
         // Only the kinds of bulk steps have no column, and Coverage leaves those out.
         int column = COLUMNS.getOrDefault(kind, 0);
@@ -55,12 +51,11 @@ public final class RaceCoverage implements Serializable {
         }
     }
 
-    /** How often a race occurred. The arguments are indices into {@link InFlight#ALL} and {@link Ops#KINDS}. */
+    /** The arguments are indices into {@link InFlight#ALL} and {@link Ops#KINDS}. */
     public long timesOccurred(int inFlight, int kind) {
         return counts[inFlight][kind];
     }
 
-    /** The races that never occurred, except for those that {@link ImpossibleRaces} rules out. */
     public List<Race> neverReached() {
         List<Race> never = new ArrayList<>();
         forEach((race, n) -> {
@@ -71,7 +66,7 @@ public final class RaceCoverage implements Serializable {
         return never;
     }
 
-    /** Races that occurred although {@link ImpossibleRaces} rules them out. Should be empty. */
+    /** Should be empty. */
     public List<Race> reachedThoughImpossible() {
         List<Race> wrong = new ArrayList<>();
         forEach((race, n) -> {
@@ -86,7 +81,6 @@ public final class RaceCoverage implements Serializable {
         return ImpossibleRaces.whyImpossible(race) != null;
     }
 
-    /** The number of distinct races that occurred. */
     public int reached() {
         int covered = 0;
         for (long[] row : counts) {
@@ -99,18 +93,15 @@ public final class RaceCoverage implements Serializable {
         return covered;
     }
 
-    /** The number of races that are not known to be impossible. */
     public int possible() {
         int possibleAndReached = reached() - reachedThoughImpossible().size();
         return possibleAndReached + neverReached().size();
     }
 
-    /** Receives a race and its count. */
     public interface Visitor {
         void visit(Race race, long n);
     }
 
-    /** Visits every combination, ordered by in-progress activity, then by operation. */
     public void forEach(Visitor visitor) {
         for (int i = 0; i < counts.length; i++) {
             for (int j = 0; j < counts[i].length; j++) {

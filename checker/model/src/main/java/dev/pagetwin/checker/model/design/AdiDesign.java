@@ -15,15 +15,7 @@ import dev.pagetwin.spec.id.Errno;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Three variants of how SPARC ADI (Application Data Integrity) keeps tags across swap. They come from the review of a
- * fix on the kernel's mailing list in 2022.
- *
- * @param name the name by which users select the variant
- * @param hooks creates the architecture's code
- * @param paths creates the core mm code. {@code Paths.REFERENCE} is pagetwin's correct code, and {@code with} replaces
- *     one of its classes
- */
+/** Variants of how SPARC ADI keeps tags across swap, from the review of a fix on the mailing list in 2022. */
 public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
     /** The design as merged in 2018, before the fix of 2022: the swap count leaks if {@code arch_unmap_one()} fails. */
     public static final Design POSTED =
@@ -38,19 +30,17 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
 
     /**
-     * {@link #POSTED} without its swap count leak, and with the author's proposal from the review: try to clear
-     * PG_anon_exclusive before saving the tags, instead of afterwards. If the save then fails, the flag stays cleared.
+     * {@link #POSTED} without its swap count leak, and with the author's proposal to clear PG_anon_exclusive before
+     * saving the tags. If the save then fails, the flag stays cleared.
      */
     public static final Design CHECK_FIRST =
             new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Errno saveAndShare(int mm, int va, long pte, int pfn, int slot, FailNth tagalloc) {
-                    // tryShare clears PG_anon_exclusive, and fails if the page is pinned.
                     if (!tryShare(pfn)) {
                         undoSwapDuplicateForPin(slot);
                         return Errno.EBUSY;
                     }
-                    // save calls arch_unmap_one(). tagalloc says which of its allocations are made to fail.
                     if (!save(mm, va, pte, pfn, slot, tagalloc)) {
                         undoSwapDuplicate(slot);
                         return Errno.ENOMEM;
@@ -65,7 +55,6 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
         return profile.withTagHandling(SaveAt.UNMAP, /* scrubs= */ true);
     }
 
-    /** Says why a machine with these features cannot be a SPARC, or returns null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         if (!bounds.regions().isEmpty()) {

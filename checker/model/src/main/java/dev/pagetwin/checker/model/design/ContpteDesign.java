@@ -18,14 +18,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Variants of arm64 contpte, each on top of current MTE. contpte <em>folds</em> a block of PTEs by setting their
- * contiguous bits, and <em>unfolds</em> it by clearing them. It does so inside the page table accessors, so a variant
- * mainly replaces the class {@link PageTables}.
+ * Variants of arm64 contpte on top of current MTE. Each mainly replaces {@link PageTables}.
  *
- * @param name the name by which users select the variant. A copy with a planted bug has the same name
- * @param paths creates the core mm code, including the page table accessors
- * @param cpus the CPU models on which the variant is tested. {@code Cpu.STRICTEST} are those that need full
- *     break-before-make
+ * @param cpus the CPU models on which the variant is tested
  */
 public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements Design {
     /** contpte as merged: transparent to core mm. */
@@ -38,7 +33,7 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
             Paths.REFERENCE.with(PageTables.class, k -> new ContpteBbml3(k.geometry, k.frames, k.arch)),
             Cpu.ALL);
 
-    /** Version 2 of the contpte patch series. When a process exits, it clears PTEs without unfolding their block. */
+    /** Version 2 of the series. When a process exits, it clears PTEs without unfolding their block. */
     public static final ContpteDesign V2 = withPageTables(
                     "contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
             .with(Zap.class, k -> new Zap(k) {
@@ -60,23 +55,17 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
         return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables), Cpu.STRICTEST);
     }
 
-    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code other} creates. */
     public <P extends Object> ContpteDesign with(Class<P> part, Function<Core, ? extends P> other) {
         return new ContpteDesign(name, paths.with(part, other), cpus);
     }
 
-    /**
-     * False. True would promise that the design has no state but the saved tags of each swap slot, and this design also
-     * has the contiguous bits.
-     */
+    /** This design also has the contiguous bits. */
     @Override
     public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 
-    /**
-     * Boots with contpte enabled. If the machine's sizes give no block size, a block is as large as the largest folio.
-     */
+    /** If the bounds give no block size, a block is as large as the largest folio. */
     @Override
     public Kernel boot(Bounds bounds) {
         return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooksFor(bounds.profile()), paths);

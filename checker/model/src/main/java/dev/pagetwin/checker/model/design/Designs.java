@@ -5,10 +5,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The registry of built-in designs, which users select by name. A <em>design</em> is a scheme for managing memory tags
- * or contpte, which pagetwin checks against the specification. The <em>reference</em> is arm64 MTE as in Linux.
- */
+/** The built-in designs, which users select by name. */
 public final class Designs {
     private record Entry(Design design, String description) {}
 
@@ -41,31 +38,24 @@ public final class Designs {
             new Entry(AdiDesign.CHECK_FIRST, "SPARC ADI as merged, but checking for pins before saving the tags."),
             new Entry(AdiDesign.REPAIRED, "SPARC ADI with the fixes that its review calls for."));
 
-    /** All built-in designs. */
     public static final List<Design> ALL =
             List.copyOf(ENTRIES.stream().map(Entry::design).toList());
 
     private Designs() {}
 
-    /** The design that agrees with the specification. */
     public static Design reference() {
         return Reference.MTE;
     }
 
-    /** The one-sentence description of a built-in design. */
     public static String descriptionOf(Design design) {
         return ENTRIES.get(ALL.indexOf(design)).description();
     }
 
-    /** The design with this name, or null. */
     public static @Nullable Design named(String name) {
         return ALL.stream().filter(d -> d.name().equals(name)).findFirst().orElse(null);
     }
 
-    /**
-     * What is compared by default. The reference must have exactly the specification's state ({@code STATE}). Any other
-     * design must only keep the guarantees, such as that no tag is lost ({@code REFINEMENT}).
-     */
+    /** The reference must have exactly the specification's state. Any other design must only keep the promises. */
     public static Compare defaultComparison(Design design) {
         return design == reference() ? Compare.STATE : Compare.REFINEMENT;
     }

@@ -13,29 +13,20 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import java.util.function.Supplier;
 
-/**
- * The original 2020 arm64 MTE swap patch series, and the variants discussed in its review.
- *
- * @param name the name by which users select the variant
- * @param hooks creates the architecture's code
- * @param paths creates the core mm code. {@code Paths.REFERENCE} is pagetwin's correct code
- */
+/** The original 2020 arm64 MTE swap patch series, and the variants discussed in its review. */
 public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
     /** The design as posted, in a kernel that sets the PTE before {@code swap_free()}. */
     public static final Design POSTED = new Mte2020Design("mte-2020", Mte2020::new, Paths.REFERENCE);
 
-    /**
-     * The posted design has a bug: it sets PG_mte_tagged before it writes the tags. This variant fixes only that bug,
-     * which would otherwise hide the other bugs.
-     */
+    /** Sets PG_mte_tagged after writing the tags. The posted order would hide the other bugs. */
     public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
 
     /** Like {@link #FLAG_LAST}, but also restores a page's tags only once, and clears them under a lock. */
     public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
 
     /**
-     * The design as in Linux 6.1.20 to 6.1.51. It is like {@link #FIXED}, but a swap-in frees the swap slot before it
-     * sets the PTE. The tags are restored only implicitly, as a side effect of setting the PTE, which is then too late.
+     * Linux 6.1.20 to 6.1.51: like {@link #FIXED}, but a swap-in frees the slot before setting the PTE restores the
+     * tags.
      */
     public static final Design SLOT_FREED_FIRST =
             new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
@@ -47,7 +38,6 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     public static final Design CACHED_UNHOOKED =
             new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
-    /** Tags are saved at writeback. There is no scrubbing: a zeroed page gets zero tags only in a tagged VMA. */
     @Override
     public Profile adaptProfile(Profile profile) {
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
@@ -64,7 +54,6 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         return Reference.boot(bounds, hooks.get(), paths);
     }
 
-    /** Writes the tags first, and sets PG_mte_tagged afterwards. */
     private static class FlagLast extends Mte2020 {
         @Override
         protected void writeTagsAndSetFlag(int pfn, Runnable writeTags) {
@@ -73,7 +62,6 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
-    /** Adds two fixes to {@link FlagLast}: restores a page's tags only once, and clears them under the tag lock. */
     private static final class RestoredOnce extends FlagLast {
         @Override
         protected boolean restoresTwice() {
@@ -106,7 +94,6 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
-    /** Does nothing when a clean page is dropped from the swap cache, where its superclass saves the tags again. */
     private static final class Unhooked extends MteCached {
         @Override
         public void swapCacheDropped(int pfn, int slot) {}

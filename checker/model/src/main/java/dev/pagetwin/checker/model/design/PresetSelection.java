@@ -10,31 +10,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Finds presets by the names that users give on the command line or in a test. A preset is a machine
- * configuration with a set of operations. There are three kinds of name:
- *
- * <ul>
- *   <li>a single preset, such as {@code tiny-swap};
- *   <li>a <em>family</em>, such as {@code pairs}, or {@code tiny} for all presets whose names begin with that word;
- *   <li>a list of features, such as {@code swap+fork}.
- * </ul>
+ * Finds presets by name: {@code tiny-swap}, a family such as {@code pairs} or {@code tiny}, or features such as
+ * {@code swap+fork}.
  */
 public final class PresetSelection {
     private PresetSelection() {}
 
-    /**
-     * The preset with this name.
-     *
-     * @param optionName the option or parameter, for the error message
-     * @throws BadInput if no preset has this name
-     */
+    /** @throws BadInput if no preset has this name */
     public static Preset presetNamed(String optionName, String name) {
         Preset preset = Presets.named(name);
         if (preset != null) {
             return preset;
         }
-        // The name is unknown. Find out what kind of name it is, to give the most helpful error.
-        // A prefix, as in wide-3mms-swap+fork, asks for a larger variant of a preset. Messages call that its "twin".
+        // Find out what kind of unknown name this is, to give the most helpful error.
         boolean namesWidenedPreset = Widening.in(name) != null;
         // A suffix that begins with @ also asks for a variant, for example with another CPU model.
         boolean isFeatureList = name.contains("+") && !name.contains("@") && !namesWidenedPreset;
@@ -50,8 +38,7 @@ public final class PresetSelection {
     }
 
     /**
-     * The presets for these names of presets and families, without duplicates. If the list is empty, returns the
-     * default presets of random tests.
+     * An empty list gives the default presets of random tests.
      *
      * @throws BadInput if a name is unknown
      */
@@ -68,7 +55,7 @@ public final class PresetSelection {
     }
 
     /**
-     * Builds the preset for a list of features, which are separated by commas or plus signs.
+     * The features are separated by commas or plus signs.
      *
      * @throws BadInput if a feature is unknown, or two features are incompatible
      */

@@ -20,43 +20,23 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.function.Function;
 
 /**
- * pagetwin's reference design, {@link #MTE}: arm64 MTE as in current Linux. Other instances are variants with parts
- * replaced, such as the seeded (deliberately planted) bugs. The static methods boot a model kernel, and all other
- * designs use them too.
- *
- * <p>A machine is described by its {@link Bounds} (its sizes) and its {@link Profile} (settings, such as whether tags
- * are saved at writeback or at unmap).
- *
- * @param name the design's name. A copy with a seeded bug has the same name
- * @param hooks creates the architecture's code for a profile
- * @param paths creates the core mm code
+ * The reference design, {@link #MTE}, is arm64 MTE as in current Linux. Other instances replace parts of it, and keep
+ * its name if they hold a seeded bug. All designs boot through the static methods.
  */
 public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths paths) implements Design {
-    /** The design that agrees with the specification. */
     public static final Reference MTE = new Reference("mte", Reference::hooksFor, Paths.REFERENCE);
 
-    /**
-     * A copy in which the kernel's class {@code part} is replaced by the object that {@code replacement} creates.
-     *
-     * @param <P> that class. {@code extends Object} tells the Checker Framework that the replacement is not null
-     */
+    /** @param <P> that class. {@code extends Object} tells the Checker Framework that the replacement is not null */
     public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> replacement) {
         return new Reference(name, hooks, paths.with(part, replacement));
     }
 
-    /**
-     * Whether a class for <em>dynamic tag storage</em> has been replaced. That is the proposal to lend programs the RAM
-     * that is reserved for tags, one block at a time.
-     */
     @Override
     public boolean managesTagStorage() {
         return paths.replaces(TagStorage.class) || paths.replaces(Storage.class);
     }
 
-    /**
-     * Several pages have their tags in one block of dynamic tag storage. The unchanged core mm code does not care which
-     * of them is which, so a search may renumber them. A replaced class might care.
-     */
+    /** Unchanged core mm does not tell a block's pages apart, so a search may renumber them. A replaced class might. */
     @Override
     public boolean treatsPagesOfBlockAlike() {
         return paths.isReference();
@@ -67,10 +47,6 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return boot(bounds, hooks.apply(bounds.profile()), paths);
     }
 
-    /**
-     * The reference's architecture code for a profile. If the profile says "scrub", every zeroed page gets zero tags,
-     * and not only a page of a tagged VMA.
-     */
     public static ArchHooks hooksFor(Profile profile) {
         return switch (profile.save()) {
             case WRITEBACK -> profile.scrub() ? new MteScrubbing() : new MteSwapTags();
@@ -78,10 +54,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         };
     }
 
-    /** Boots a model kernel with these architecture hooks and this core mm code. */
     public static Kernel boot(Bounds bounds, ArchHooks hooks, Paths paths) {
         Profile profile = bounds.profile();
-        // Tuning is the implementation's own type for the profile's settings.
         Tuning tuning = new Tuning(
                 profile.slotCache(),
                 profile.device() == Device.SYNC,
@@ -91,10 +65,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return new Kernel(geometry, tuning, hooks, paths);
     }
 
-    /**
-     * Like {@link #boot(Bounds, ArchHooks, Paths)}, but every frame starts with the highest tag instead of 0. This
-     * exposes a user's design that expects a frame to have zero tags when it is first used.
-     */
+    /** Every frame starts with the highest tag, to expose a design that expects zero tags in a new frame. */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);
         int highestTag = bounds.tags() - 1;
@@ -102,12 +73,10 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return kernel;
     }
 
-    /** Converts a region of dynamic tag storage from the specification's type to the implementation's. */
     public static TagRegion region(Region r) {
         return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
     }
 
-    /** Converts the machine's sizes from the specification's type to the implementation's. */
     public static Geometry geometry(Bounds bounds) {
         return new Geometry(
                 bounds.mms(),

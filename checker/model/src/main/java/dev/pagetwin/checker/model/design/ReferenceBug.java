@@ -7,10 +7,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
-/**
- * Thrown if the steps on which a design fails also fail on pagetwin's reference implementation. Every design runs on
- * the reference's core mm code, so the design is not to blame. The exception ends the check of the design.
- */
+/** The failing steps also fail on the reference, whose core mm every design runs on. So the design is not to blame. */
 public final class ReferenceBug extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -24,11 +21,7 @@ public final class ReferenceBug extends RuntimeException {
         this.run = run;
     }
 
-    /**
-     * Checks that failing steps may be blamed on the design.
-     *
-     * @throws ReferenceBug if they also fail without it
-     */
+    /** @throws ReferenceBug if they also fail without it */
     public static void throwIfReferenceFailsToo(Bounds bounds, Design design, List<Op> ops) {
         if (design == Designs.reference()) {
             return;

@@ -20,14 +20,9 @@ import java.util.function.Function;
 /**
  * Variants of current arm64 MTE that differ in where they keep the tags of swapped-out pages.
  *
- * @param name the name by which users select the variant
- * @param canSaveAtUnmap whether the variant can save tags when a page is unmapped, where it must not sleep. All
- *     variants can save them at writeback
- * @param hooks creates the architecture's code for a {@link Profile}. The profile says when tags are saved, and whether
- *     the kernel "scrubs", which means that it gives every zeroed page zero tags
+ * @param canSaveAtUnmap whether the variant can also save tags at unmap, where it must not sleep
  */
 public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile, ArchHooks> hooks) implements Design {
-    /** Keeps saved tags in a dedicated slab cache. */
     public static final Design SLAB = new StoreDesign(
             "mte-slab",
             /* canSaveAtUnmap= */ true,
@@ -36,7 +31,6 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
                 case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabTagStore::new);
             });
 
-    /** Compresses saved tags. */
     public static final Design COMPRESSED = new StoreDesign(
             "mte-compressed",
             /* canSaveAtUnmap= */ true,
@@ -57,7 +51,6 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
     public static final Design INLINE =
             new StoreDesign("mte-inline", /* canSaveAtUnmap= */ false, _ -> new MteInline());
 
-    /** The closest profile that this variant supports. */
     @Override
     public Profile adaptProfile(Profile profile) {
         return canSaveAtUnmap && profile.save() == SaveAt.UNMAP
@@ -65,13 +58,11 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
                 : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
-    /** True: these variants replace only the architecture's code, and no core mm code. */
     @Override
     public boolean hasOnlyArchHooks() {
         return true;
     }
 
-    /** True: these variants do not care where a page's tags lie within a block of dynamic tag storage. */
     @Override
     public boolean treatsPagesOfBlockAlike() {
         return true;

@@ -13,12 +13,10 @@ import dev.pagetwin.impl.arch.mte.MteSpilled;
 import java.util.List;
 
 /**
- * The sample designs that pagetwin's own test suite loads in the same way as a user's class. These designs are correct,
- * so a failure on one of them is a bug of pagetwin's implementation. The counterexample of such a failure replays
- * without {@code --design}.
+ * Correct sample designs, which the suite loads like a user's class. A failure on one is pagetwin's bug, and its
+ * counterexample replays without {@code --design}.
  */
 public final class SuiteDesigns {
-    /** All of these classes. */
     public static final List<Class<? extends DesignHooks>> CLASSES = List.of(
             BufferHooks.class,
             EagerBlockHooks.class,
@@ -30,7 +28,6 @@ public final class SuiteDesigns {
 
     private SuiteDesigns() {}
 
-    /** Loads each of {@link #CLASSES}, with its default parameters. */
     public static List<Design> loadAll() {
         // Without its parameter, MteSpilled would have the name of the built-in design mte-spilled in a counterexample.
         return CLASSES.stream()
@@ -39,9 +36,8 @@ public final class SuiteDesigns {
     }
 
     /**
-     * Loads one of {@link #CLASSES}.
+     * {@code parameters} are such as {@code (3)}, or empty.
      *
-     * @param parameters the arguments of its constructor, such as {@code (3)}, or empty
      * @throws BadInput if no constructor takes them
      * @throws IllegalArgumentException if the class is not listed
      */
@@ -56,7 +52,6 @@ public final class SuiteDesigns {
         }
     }
 
-    /** Whether a design was loaded from one of {@link #CLASSES}. */
     public static boolean contains(Design design) {
         return design.origin().classes().stream().anyMatch(CLASSES::contains);
     }

@@ -12,19 +12,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Two versions of the arm64 patch series "tag storage reuse", which lends the RAM that is reserved for MTE tags to
- * programs. Before a page can have tags, the kernel must <em>reserve</em> (take back) the block of that RAM which holds
- * the page's tags.
- *
- * <p>Each version is pagetwin's correct design, {@link Reference}, with a few classes replaced. The replacements matter
- * only on a machine that has such lendable RAM.
- */
+/** Two versions of the arm64 series "tag storage reuse", which lends the RAM for MTE tags to programs. */
 public final class TagStorageDesign {
-    /**
-     * Version 2 of the series. It reserves blocks as {@link TagStorageV2} does, has the three bugs of {@code StorageV2}
-     * below, and has a bug in ptrace.
-     */
     public static final Design V2 = new Reference(
             "tagstorage-v2",
             Reference::hooksFor,
@@ -39,7 +28,6 @@ public final class TagStorageDesign {
                         }
                     }));
 
-    /** Version 3 of the series. */
     public static final Design V3 = new Reference(
             "tagstorage-v3",
             Reference::hooksFor,
@@ -47,7 +35,7 @@ public final class TagStorageDesign {
 
     private TagStorageDesign() {}
 
-    /** The page fault path of version 2. Each override is one of its bugs. */
+    /** Version 2's page fault path. Each override is one of its bugs. */
     private static final class StorageV2 extends Storage {
         StorageV2(Core k) {
             super(k);

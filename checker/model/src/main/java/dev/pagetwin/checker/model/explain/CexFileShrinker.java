@@ -14,19 +14,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
- * {@link #shrink}, or searches exhaustively. If the steps have changed, it then calls {@link #withRecomputedHarm},
- * because the file's <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps. A
- * counterexample's {@link Impact} holds the harm, and any further steps that lead from the failure to the harm.
+ * Shrinks a counterexample for the command {@code shrink}. If the steps change, call {@link #withRecomputedHarm},
+ * because the file's harm belongs to the old steps.
  */
 public final class CexFileShrinker {
     private CexFileShrinker() {}
 
-    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
+    /** Returns the same object if nothing changes. */
     public static Counterexample shrink(Counterexample cex, Design design, Stop stop) {
-        // The identity describes the failure that the shrunk steps must still have. Take it from a replay, and not from
-        // the file. An older pagetwin may have written the file, and missed some of the properties that the steps
-        // break.
+        // Take the failure from a replay: an older pagetwin may have missed some broken properties in the file.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
         FailureIdentity identity =
                 FailureIdentity.of(CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design));
@@ -35,18 +31,13 @@ public final class CexFileShrinker {
         if (minimised.ops().equals(cex.ops())) {
             return cex;
         }
-        // A counterexample records its length before shrinking. If it was shrunk before, keep that first length.
+        // If the counterexample was shrunk before, keep its first length.
         Integer recordedLength = cex.minimal().from();
         int originalLength = recordedLength == null ? minimised.originalSteps() : recordedLength;
         return cex.withRun(minimised.run(), CounterexampleDrafts.lengthClaim(minimised, originalLength));
     }
 
-    /**
-     * Finds the harm of a counterexample whose steps have changed. First tries the further steps that led to the harm
-     * before the change.
-     *
-     * @param before the counterexample as it was before the change
-     */
+    /** First tries the further steps that led to the harm before the change. */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
         Impact oldImpact = before.impact();
@@ -57,8 +48,7 @@ public final class CexFileShrinker {
         if (impact != null) {
             return changed.withImpact(impact);
         }
-        // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
-        // a set of operations). The empty set disables no operation.
+        // The old steps no longer lead to any harm, so search for new steps.
         Preset withAllOperations = new Preset(
                 changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
         return HarmSearch.withHarm(

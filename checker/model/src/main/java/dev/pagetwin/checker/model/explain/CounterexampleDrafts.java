@@ -26,39 +26,20 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Helper methods that turn a failing run of a <em>design</em> (the implementation under test) into a
- * {@link Counterexample}. For example, {@link SeededBugSearch} uses them in this order:
- *
- * <ol>
- *   <li>{@link #minimise} shrinks the steps.
- *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample in which some fields are still to be filled.
- *   <li>{@link #withHarmAndDescription} adds the <em>harm</em>, which is the effect that user space sees, such as lost
- *       tags. The harm may show only after further steps. An {@link Impact} is those steps together with the harm.
- *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one, which we keep as a test.
- * </ol>
- */
+/** Turns a failing run into a {@link Counterexample}. A draft is one in which some fields are still to be filled. */
 public final class CounterexampleDrafts {
-    /** Maximum length of a preset's name in a counterexample file. */
     private static final int MAX_PRESET_NAME = 60;
 
-    /** A drafted description leaves the counterexample's root cause empty. */
     static final String NO_ROOT_CAUSE = "";
 
-    /** The id of a draft. It is later replaced by an id that is derived from the steps, or by a seeded bug's id. */
     static final String UNNAMED = "unnamed";
 
-    /** The usual step budget of the search for the harm, which takes one or two seconds. A caller may allow more. */
+    /** The search for the harm takes one or two seconds with this budget. */
     static final long USUAL_STEPS_FOR_HARM = 20_000;
 
     private CounterexampleDrafts() {}
 
-    /**
-     * Shrinks the steps, and keeps the machine's size. The shrinker may replace a step by a step of any other kind. If
-     * the given steps do not fail again, the design is not deterministic, and this method throws.
-     *
-     * @param identity the failure that the shrunk steps must still have
-     */
+    /** Keeps the machine's size, but may bring in steps of any kind. Throws if the steps do not fail again. */
     static MinimisedRun minimise(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinkBudget(bounds, ops.size()).withStop(stop);
@@ -70,12 +51,6 @@ public final class CounterexampleDrafts {
         }
     }
 
-    /**
-     * A counterexample of the shrunk run, still without harm and description.
-     *
-     * @param preset the machine size and the set of operations with which the failure was found
-     * @param source says how the failure was found, such as "random search"
-     */
     static Counterexample draftOf(
             String id, String designName, Preset preset, Compare compare, MinimisedRun minimised, String source) {
         Minimal lengthClaim = lengthClaim(minimised, minimised.originalSteps());
@@ -83,23 +58,16 @@ public final class CounterexampleDrafts {
                 id, designName, presetName(preset), preset.bounds(), compare, minimised.run(), lengthClaim, source);
     }
 
-    /**
-     * What a counterexample says about its own length, such as "5 of 80 steps". It also says that no single
-     * step can be dropped ({@code ONE_MINIMAL}), or else that shrinking ran out of budget ({@code UNFINISHED}).
-     */
     static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
         Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int length = minimised.ops().size();
-        // Shrinking can make a run longer. It prefers a common call, such as munmap, to one that few programs make,
-        // even if the common call takes more steps.
+        // Shrinking can make a run longer, since it prefers a common call to a rare one.
         Integer shrunkFrom = length > lengthBefore ? null : lengthBefore;
         return new Minimal(length, shrunkFrom, claim);
     }
 
     /**
-     * The name of a preset in a counterexample file. If the preset is generated from features, its name is cut off at
-     * the first {@code @}: {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long,
-     * is put in kebab case and truncated.
+     * {@code swap+fork@...} becomes {@code swap+fork}. Any other or overlong name is put in kebab case and truncated.
      */
     static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
@@ -110,7 +78,6 @@ public final class CounterexampleDrafts {
         return CexTextRules.toKebabCase(preset.name(), MAX_PRESET_NAME);
     }
 
-    /** Searches for the harm, within a budget of steps, and drafts the description. */
     static Counterexample withHarmAndDescription(
             Counterexample draft, Design design, Preset preset, long stepBudget, Stop stop) {
         Limit limit = Limit.ofSteps(stepBudget).withStopSignal(stop);
@@ -118,19 +85,16 @@ public final class CounterexampleDrafts {
         return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.impact()), NO_ROOT_CAUSE);
     }
 
-    /** Gives a counterexample the id and the title of its seeded bug. */
     static Counterexample withNameOfBug(SeededBug bug, Counterexample draft) {
-        // If a file has the field "bug", pagetwin replay looks that bug up in the catalogue of seeded bugs. So the
-        // field is set only for a bug that is listed there.
+        // replay looks the field "bug" up in the catalogue, so it is set only for a bug that is listed there.
         boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
         Counterexample withBugField = isInCatalogue ? draft.withBug(bug.id()) : draft;
         return withBugField.withIdAndTitle(bug.id(), bug.title());
     }
 
     /**
-     * Makes a complete counterexample of a failing run whose steps the user has chosen. The run is not shrunk.
+     * The run is not shrunk.
      *
-     * @param bugId the id of the seeded bug that the design has, or null
      * @throws ReferenceBug if pagetwin's own implementation fails the same steps
      */
     public static Counterexample ofHandChosenSteps(
@@ -156,10 +120,6 @@ public final class CounterexampleDrafts {
                 .withDescription(DescriptionDraft.describe(draft.steps(), impact), NO_ROOT_CAUSE);
     }
 
-    /**
-     * Checks that failing steps have failed again in a replay, and returns that failure. If they have not, the design
-     * is not deterministic, and this method throws.
-     */
     static Divergence requireRepeatedFailure(@Nullable Divergence failureOfReplay, Design design) {
         if (failureOfReplay == null) {
             throw design.exceptionForUnrepeatedFailure();

@@ -25,29 +25,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns the failing steps that an exhaustive search has found (its <em>trace</em>) into a {@link Counterexample}, for
- * commands such as {@code explore} and {@code shrink --exhaustive}.
- *
- * <p>The search is breadth first, so its trace is normally as short as possible already. This class only makes the
- * steps simpler: it looks for a trace with fewer distinct processes and pages, and with plainer arguments. It stays
- * within the search's <em>preset</em>, which is a machine size with a set of allowed operations. The <em>design</em> is
- * the implementation under test.
+ * Turns the trace of an exhaustive search into a {@link Counterexample}. The search is breadth first, so the trace is
+ * normally the shortest already, and only gets fewer ids and plainer arguments.
  */
 public final class ExhaustiveTraceSimplifier {
     private ExhaustiveTraceSimplifier() {}
 
     /**
-     * Builds a simplified counterexample from a shortest trace of the exhaustive search.
+     * With {@code PROGRESS}, the trace ends in a deadlock or a leak.
      *
-     * @param compare what is compared after each step. {@code PROGRESS} means that the trace ends in a deadlock or a
-     *     memory leak
-     * @param bug the seeded (deliberately planted) bug that the search was looking for, or null
      * @throws RuntimeException if the trace does not fail when it is replayed from boot. For a user's design, the
      *     exception is {@link Unsupported}
      */
     public static Counterexample toCounterexample(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
-        // This throws if pagetwin's own implementation fails the same steps, since the design is then not to blame.
         ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
         List<String> mustBreak = propertiesToBreak(bug);
         Counterexample draft;
@@ -62,7 +53,6 @@ public final class ExhaustiveTraceSimplifier {
         return bug == null ? draft.withIdFromSteps() : CounterexampleDrafts.withNameOfBug(bug, draft);
     }
 
-    /** The properties, such as invariants, that a run must break in order to show this bug. */
     private static List<String> propertiesToBreak(@Nullable SeededBug bug) {
         // Compare.RESULTS compares only the results of steps, and checks no properties.
         if (bug == null || bug.compare() == Compare.RESULTS) {
@@ -71,10 +61,7 @@ public final class ExhaustiveTraceSimplifier {
         return bug.propertiesToBreak();
     }
 
-    /**
-     * Shrinks and describes a trace that ends in a deadlock or a leak. Unlike other traces, this trace may get shorter,
-     * because one of its earlier states may have the problem already.
-     */
+    /** A trace that ends in a deadlock or leak may get shorter: an earlier state may have the problem already. */
     private static Counterexample draftOfDeadlockOrLeak(Design design, Preset preset, List<Op> ops) {
         Run replay = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
         Divergence failure = CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design);
@@ -85,7 +72,6 @@ public final class ExhaustiveTraceSimplifier {
         return describedDraft(design, Compare.PROGRESS, preset, shrunk.run(), lengthClaim);
     }
 
-    /** A counterexample of the run, with its impact and description. The caller still has to give it a name. */
     private static Counterexample describedDraft(
             Design design, Compare compare, Preset preset, Run run, Minimal lengthClaim) {
         Counterexample draft = Counterexample.ofFailingRun(
@@ -103,9 +89,6 @@ public final class ExhaustiveTraceSimplifier {
     }
 
     /**
-     * Simplifies a shortest run without changing its length. The result has the same failure, uses only the preset's
-     * operations, and breaks the given properties.
-     *
      * @throws RuntimeException from {@link Design#exceptionForUnrepeatedFailure}, unless the run fails at its last step
      */
     public static Run simplifyKeepingLength(
@@ -127,7 +110,6 @@ public final class ExhaustiveTraceSimplifier {
     /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
     private static MinimisedRun minimiseWithinPreset(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
-        // A preset's alphabet is all the steps that a search may take, in one list for each kind of operation.
         Set<Op> stepsOfPreset = new HashSet<>();
         preset.alphabet().forEach(stepsOfPreset::addAll);
         Bounds bounds = preset.bounds();
@@ -144,10 +126,7 @@ public final class ExhaustiveTraceSimplifier {
         }
     }
 
-    /**
-     * Drops the steps that the preset lacks. A preset does not list the variants of a step, such as the step with a
-     * racing access of another CPU. So each step is looked up in its basic form.
-     */
+    /** A preset does not list the variants of a step, such as a raced one, so look up the basic form. */
     private static List<Op> keepOnly(Set<Op> stepsOfPreset, List<Op> candidate) {
         return candidate.stream()
                 .filter(op -> stepsOfPreset.contains(Preset.basicFormOf(op)))

@@ -28,22 +28,13 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Extends a counterexample until user space sees <em>harm</em>, such as lost data or tags. A counterexample ends at the
- * first wrong state of the design (the implementation under test), and that state often does no harm yet.
- *
- * <ol>
- *   <li>If the failing step itself does harm, no steps are added.
- *   <li>Otherwise the search tries random <em>continuations</em>: further steps after the failing step.
- *   <li>The first continuation that does harm is shrunk, and added to the counterexample.
- *   <li>If the search reaches its limit first, no steps are added. The counterexample then only names the harm that
- *       its wrong state could lead to, if such a risk is known.
- * </ol>
+ * Extends a counterexample with random steps until user space sees harm, such as lost tags: the first wrong state often
+ * does none yet. If the limit comes first, it only names the harm that could follow.
  */
 final class HarmSearch {
     /** The groups of operations that write a page, swap it out and bring it back. */
     private static final Set<String> SWAP_ROUND_TRIP = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
 
-    /** One attempt: the random steps that followed the failing step, and whether they did harm. */
     private record Continuation(List<Op> ops, boolean harms) {}
 
     private final Counterexample cex;
@@ -54,17 +45,11 @@ final class HarmSearch {
         this.design = design;
     }
 
-    /**
-     * Adds the harm to the counterexample, if harm is found within the limit. Otherwise adds the risk, if known.
-     *
-     * @param preset the configuration from which random steps are drawn: a machine size and the enabled operations
-     */
     public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
         Impact impact = new HarmSearch(cex, design).search(preset, limit);
         return impact == null ? cex : cex.withImpact(impact);
     }
 
-    /** The further steps that lead to harm, together with that harm. Null if neither a harm nor a risk is known. */
     private @Nullable Impact search(Preset preset, Limit limit) {
         if (!failingStepHarms() && canContinueAfterFailingStep()) {
             List<Op> harmfulSteps = findHarmfulContinuation(preset, limit);
@@ -72,7 +57,6 @@ final class HarmSearch {
                 return shrink(harmfulSteps, limit);
             }
         }
-        // No steps are added. This gives the harm of the failing step, or else the risk of its wrong state.
         return Impact.atFailingStep(cex, design);
     }
 
@@ -84,12 +68,10 @@ final class HarmSearch {
         return replayCounterexample() != null;
     }
 
-    /** Runs the counterexample, and then the continuation up to its first harm. Null if there is no harm. */
     private @Nullable Impact impactOf(List<Op> continuation) {
         return Impact.afterFurtherSteps(cex, design, continuation);
     }
 
-    /** Tries random continuations, and returns the first that does harm. Null if the limit is reached first. */
     private @Nullable List<Op> findHarmfulContinuation(Preset preset, Limit limit) {
         // The attempts alternate between a few promising operations and all operations of the preset.
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
@@ -105,16 +87,12 @@ final class HarmSearch {
         return null;
     }
 
-    /** A run that has reached the wrong state, and can go on from there. Null if it cannot, as after a crash. */
+    /** Null if the run cannot go on from the wrong state, as after a crash. */
     private @Nullable RunPastDivergence replayCounterexample() {
         return RunPastDivergence.replayUntilHarm(cex.bounds(), design, cex.compare(), cex.ops());
     }
 
-    /**
-     * Returns a preset with few operations, so that random steps are more likely to touch the damaged page. It has the
-     * groups of operations that the counterexample uses, and those of {@link #SWAP_ROUND_TRIP}. An operation's group is
-     * its {@link OpKind#codePath}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
-     */
+    /** Few operations make random steps more likely to touch the damaged page. */
     private Preset focusedPreset(Preset preset) {
         Set<String> groups =
                 cex.ops().stream().map(op -> Ops.kindOf(op).codePath()).collect(Collectors.toSet());
@@ -123,11 +101,9 @@ final class HarmSearch {
                 .filter(kind -> !groups.contains(kind.codePath()))
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
-        // Switch on all optional groups, and then take the disabled operations out again.
         return new Preset(preset.name(), preset.description(), cex.bounds(), Preset.OPTIONAL_PATHS, disabled);
     }
 
-    /** Replays the counterexample, and then takes random steps until one does harm or there are no more. */
     private Continuation continueAtRandom(Generator.RandomRun randomSteps) {
         List<Op> ops = new ArrayList<>();
         RunPastDivergence run = replayCounterexample();
@@ -145,7 +121,6 @@ final class HarmSearch {
         return new Continuation(ops, /* harms= */ run.harm() != null);
     }
 
-    /** Removes the steps of a harmful continuation that the harm does not need. */
     private Impact shrink(List<Op> ops, Limit limit) {
         Divergence harm = runForShrinker(ops).divergence();
         if (harm == null) {
@@ -162,7 +137,7 @@ final class HarmSearch {
         return impact;
     }
 
-    /** Runs a continuation. The shrinker keeps only runs that fail, so the run counts as failing if it does harm. */
+    /** The shrinker keeps only runs that fail, so a run counts as failing if it does harm. */
     private Run runForShrinker(List<Op> ops) {
         Impact impact = impactOf(ops);
         return impact == null ? asPassingRun(ops) : asFailingRun(impact);
@@ -173,7 +148,6 @@ final class HarmSearch {
         return new Run(ops, placeholderResults, /* divergence= */ null);
     }
 
-    /** A run of the impact's steps, whose last step breaks an invariant: the property that the harm violates. */
     private static Run asFailingRun(Impact impact) {
         List<Op> taken = impact.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(

@@ -20,26 +20,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Proves by exhaustive search that a counterexample is as short as possible: no shorter run with the machine and the
- * operations of {@link #presetToSearch} fails in the same way. The caller gets the settings of the search from
- * {@link #searchForShorterRun}, runs the search, and passes the result to {@link #shortestCounterexample}.
- *
- * <p>In a <em>race</em>, another CPU accesses memory in the middle of a step. If the counterexample has no race, the
- * search leaves out races too.
+ * Proves by exhaustive search that no shorter run fails in the same way. The caller runs {@link #searchForShorterRun},
+ * and passes the result to {@link #shortestCounterexample}.
  */
 public final class ShortestRunProof {
     private final Counterexample cex;
     private final Design design;
 
-    /** The failure that a shorter run must have. */
     private final FailureIdentity identity;
 
-    /**
-     * Prepares the proof.
-     *
-     * @param design the implementation that the counterexample runs on
-     * @throws IllegalArgumentException if the counterexample compares only the results of steps, and not the states
-     */
+    /** @throws IllegalArgumentException if the counterexample compares only the results of steps, and not the states */
     public ShortestRunProof(Counterexample cex, Design design) {
         if (cex.compare() == Compare.RESULTS) {
             throw new IllegalArgumentException("only a counterexample that compares states can be proven shortest");
@@ -50,11 +40,10 @@ public final class ShortestRunProof {
     }
 
     private static FailureIdentity identityOfFailure(Counterexample cex, Design design) {
-        // A counterexample may name the seeded (deliberately planted) bug that it shows.
         String bugId = cex.bug();
         SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
-        // Prefer the failure of a fresh replay to the failure that the counterexample's file records. The file may be
-        // out of date. The search would then find no run with that failure, and wrongly conclude that none is shorter.
+        // Prefer a fresh replay. If the file is out of date, the search would find no run with its failure, and wrongly
+        // conclude that none is shorter.
         Divergence replayed =
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
@@ -63,10 +52,8 @@ public final class ShortestRunProof {
         return FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
     }
 
-    /** The settings of a search for a shorter run with the same failure. */
     public ExplorationSettings searchForShorterRun() {
-        // Symmetry reduction merges states that differ only in their numbering. Of a design's own data, it sees only
-        // the saved tags of each swap slot. If the design has more data, the reduction could miss a shorter run.
+        // Of a design's data, symmetry reduction sees only each slot's saved tags. With more, it could miss a run.
         boolean isSymmetryReductionSafe = design.addsOnlyTagsPerSlot();
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // With races, the search could save a step by moving a load or store into the middle of another step. That run
@@ -79,17 +66,11 @@ public final class ShortestRunProof {
                 .withDepthLimit(maxSteps);
     }
 
-    /**
-     * The preset (a machine size and the enabled operations) in which to search. This is the preset that the
-     * counterexample names, if it has the same machine size and enables all of the counterexample's steps. Otherwise it
-     * is a new preset with all operations.
-     */
     private Preset presetToSearch() {
         Preset named = Presets.named(cex.preset());
         if (named != null && named.bounds().equals(cex.bounds())) {
             Set<Op> enabledSteps = new HashSet<>();
             named.alphabet().forEach(enabledSteps::addAll);
-            // A preset lists each step only in a basic form, for example without a race.
             List<Op> basicSteps = cex.ops().stream().map(Preset::basicFormOf).toList();
             if (enabledSteps.containsAll(basicSteps)) {
                 return named;
@@ -100,15 +81,9 @@ public final class ShortestRunProof {
                 cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, disabledOperations);
     }
 
-    /**
-     * The counterexample, or a shorter one if found, marked as proven shortest.
-     *
-     * @param answer the result of the search that {@link #searchForShorterRun} describes. That search must not have
-     *     stopped at a resource limit
-     */
+    /** The search that gave {@code answer} must not have stopped at a resource limit. */
     public Counterexample shortestCounterexample(ExplorationResult answer) {
         List<Op> shorter = answer.failingSteps();
-        // The 80 in "5 of 80 steps". Null if the counterexample was never longer than it is now.
         Integer lengthBeforeShrinking = cex.minimal().from();
         int steps = cex.steps().size();
         // The search's depth limit is at least 1. So for a counterexample of one step, what it finds is not shorter.

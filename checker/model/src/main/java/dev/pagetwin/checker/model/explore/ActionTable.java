@@ -17,30 +17,21 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Numbers all operations that an exhaustive search may take. An operation ({@link Op}) includes its arguments:
- * {@code fault va=v0} and {@code fault va=v1} are two operations of the same <em>kind</em>. The search engine knows an
- * operation only by its number, which is called its <em>action</em>.
- *
- * <p>The table also caches facts about each operation that do not depend on the state. All arrays are indexed by
- * action, and operations of one kind are adjacent.
+ * Numbers the operations, with their arguments, that an exhaustive search may take. The engine knows each only by that
+ * number, its action. Operations of one kind are adjacent.
  */
 final class ActionTable {
-    /** How to call each operation on the implementation. */
     private final Binding[] bindings;
 
     private final Op[] ops;
     private final int[] kinds;
 
-    /**
-     * For each action, the first action of the next kind. This lets a loop handle all operations of one kind together.
-     * For the kinds {@code [0, 0, 1]}, the array is {@code [2, 2, 3]}.
-     */
+    /** For each action, the first action of the next kind: {@code [2, 2, 3]} for the kinds {@code [0, 0, 1]}. */
     private final int[] kindEnds;
 
     private final boolean[] onlyObserves;
     private final boolean[] finishesPendingWork;
 
-    /** @param preset the configuration of the search, which says which operations are enabled */
     ActionTable(Preset preset) {
         List<Op> allOps = new ArrayList<>();
         List<Integer> kindOfOp = new ArrayList<>();
@@ -78,12 +69,10 @@ final class ActionTable {
     }
 
     /**
-     * Finds out which operations the specification rejects in the state {@code spec}, and writes that to {@code
-     * reasons}. Returns whether the implementation rejects them too, each for the same reason.
+     * Returns whether the implementation rejects the same operations as the specification, for the same reasons.
      *
-     * @param quick runs the operations on the implementation
-     * @param reasons the output: for each action, the ordinal of the reason for its rejection, or {@link
-     *     QuickChecks#NOT_REJECTED} if it is allowed. Incomplete if this method returns false
+     * @param reasons gets each rejection's ordinal, or {@link QuickChecks#NOT_REJECTED}. Incomplete if this returns
+     *     false
      */
     boolean findAndCompareRejections(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
@@ -98,24 +87,18 @@ final class ActionTable {
         return kinds[action];
     }
 
-    /** Whether the operation only observes the state. */
     boolean onlyObserves(int action) {
         return onlyObserves[action];
     }
 
-    /**
-     * Whether the operation helps to finish work in progress, such as a half-done fork; see {@link Finishing#steps}.
-     */
     boolean finishesPendingWork(int action) {
         return finishesPendingWork[action];
     }
 
-    /** Whether {@link Teardown} uses the operation to free all memory once no work is in progress. */
     boolean isUsedToFreeAllMemory(int action) {
         return Teardown.uses(ops[action]);
     }
 
-    /** Returns the action's operation if it saves tags with an injected allocation failure; otherwise null. */
     @Nullable
     SavesTags tagSaveWithInjectedFailure(int action) {
         if (ops[action] instanceof SavesTags save && save.tagalloc().injects()) {

@@ -3,27 +3,11 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 
 /**
- * Remembers the states in which an exhaustive search has already compared the implementation with the specification.
- * Most steps reach such a state, and can skip the comparison. A search of the specification alone uses the cache only
- * to avoid computing keys again.
- *
- * <p>The cache is a map from one 128-bit hash of a state to another:
- *
- * <ul>
- *   <li>The {@link Fingerprint} is what is looked up. It is a quick hash of the exact state.
- *   <li>The <em>key</em> is the answer. The search engine needs it to recognise states that it has visited. It is slow
- *       to compute, because it must not depend on the numbering of processes, frames and swap slots.
- * </ul>
- *
- * <p>So two states that differ only in using frame 0 or frame 1 have different fingerprints, but the same key. That
- * holds only with symmetry reduction. Without it, the key is the fingerprint.
- *
- * <p>The engine's set of visited keys cannot replace this cache. A key is computed mostly from the specification's
- * state, so an implementation that has gone wrong could have the key of a visited state.
- *
- * <p>Each worker thread has its own instance of this class. All instances share one hash table, without locking. A
- * state can be in two places of that table: at its {@link #homeOf home}, or in the {@link #neighbourOf neighbour} of
- * its home. An entry may get lost at any time, which only costs another comparison.
+ * Remembers the states in which the implementation was already compared. It maps a state's quick, exact
+ * {@link Fingerprint} to the engine's key, which is slow to compute with symmetry reduction. The engine's visited keys
+ * cannot replace it: a key comes mostly from the specification's state, so a wrong implementation could have a visited
+ * key. Each thread has its own instance, and all share one table without locking. A lost entry only costs another
+ * comparison.
  */
 final class CheckedStateCache {
     private static final int INITIAL_ENTRIES = 1 << 14;
@@ -57,19 +41,17 @@ final class CheckedStateCache {
         this.table = shared.table;
     }
 
-    /** A handle on the same cache for another thread. */
     CheckedStateCache forAnotherWorker() {
         return new CheckedStateCache(shared);
     }
 
-    /** Looks a state up; if it is there, {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key. */
+    /** After a hit, {@link #lastKeyHi()} and {@link #lastKeyLo()} give the key. */
     boolean lookUp(Fingerprint state) {
         table = shared.table;
         int home = homeOf(table, state.lo());
         return tryEntry(home, state) || tryEntry(neighbourOf(home), state);
     }
 
-    /** Reads the entry at an offset, and returns whether it is for this state. If so, its key is now the last key. */
     private boolean tryEntry(int offset, Fingerprint state) {
         lastKeyHi = table[offset + KEY_HI];
         lastKeyLo = table[offset + KEY_LO];
@@ -77,19 +59,15 @@ final class CheckedStateCache {
         return fingerprintHi == state.hi() && table[offset + FINGERPRINT_LO] == state.lo();
     }
 
-    /** The upper half of the key that was found or added last. */
     long lastKeyHi() {
         return lastKeyHi;
     }
 
-    /** The lower half of the key that was found or added last. */
     long lastKeyLo() {
         return lastKeyLo;
     }
 
-    /**
-     * Adds a state that {@link #lookUp} has not found. {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key.
-     */
+    /** For a state that {@link #lookUp} has not found. Its key becomes the last key. */
     void add(Fingerprint state, long newKeyHi, long newKeyLo) {
         lastKeyHi = newKeyHi;
         lastKeyLo = newKeyLo;
@@ -108,24 +86,23 @@ final class CheckedStateCache {
     }
 
     /**
-     * An entry stores its fingerprint XORed with this checksum of its key. Two threads may write one entry at once, and
-     * leave the fingerprint of one state with the key of another. Thanks to the XOR, such an entry matches no state.
+     * An entry's fingerprint is XORed with this. Two threads may leave one state's fingerprint with another's key, and
+     * such an entry then matches no state.
      */
     private static long checksum(long keyHi, long keyLo) {
         return keyHi ^ Long.rotateLeft(keyLo, 32);
     }
 
-    /** The offset at which a state is added: its <em>home</em>. A later state with the same home pushes it aside. */
     private static int homeOf(long[] table, long fingerprintLo) {
         return ENTRY_WORDS * ((int) fingerprintLo & (capacityOf(table) - 1));
     }
 
-    /** The offset to which an entry is pushed aside. The neighbours are the offsets 0 and 4, 8 and 12, and so on. */
+    /** Where an entry is pushed aside to. The neighbours are the offsets 0 and 4, 8 and 12, and so on. */
     private static int neighbourOf(int offset) {
         return offset ^ ENTRY_WORDS;
     }
 
-    /** Makes room at an offset, by moving its entry to the neighbouring place. The old neighbour is lost. */
+    /** The old neighbour is lost. */
     private static void moveToNeighbour(long[] table, int offset) {
         boolean isOccupied = table[offset + FINGERPRINT_LO] != 0;
         if (isOccupied) {
@@ -137,7 +114,6 @@ final class CheckedStateCache {
         return table.length / ENTRY_WORDS;
     }
 
-    /** Holds the table of all workers, and replaces it when it grows. */
     private static final class SharedTable {
         private final int maxEntries;
         private volatile long[] table;
@@ -148,7 +124,6 @@ final class CheckedStateCache {
         }
 
         private synchronized void grow(long[] old) {
-            // Do nothing if another worker has already grown the table, or if it has its maximum size.
             if (old != table || capacityOf(old) == maxEntries) {
                 return;
             }

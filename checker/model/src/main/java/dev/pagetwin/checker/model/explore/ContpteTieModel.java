@@ -10,17 +10,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An exhaustive search that checks the implementation's PTE writes and TLB flushes against {@link ContpteBlocks}. That
- * class is a <em>core</em>: a small specification of one subsystem, here of blocks of contiguous PTEs. The searches for
- * the other cores run the full specification. This search runs the implementation instead, because the full
- * specification has no {@code PTE_CONT}.
+ * Checks the implementation's PTE writes and TLB flushes against the core {@link ContpteBlocks}. Unlike the other ties,
+ * it runs the implementation, because the full specification has no {@code PTE_CONT}.
  *
- * <p>{@link ContpteExpander} takes every operation in every state, and matches it with steps of the core. To
- * <em>fold</em> a block is to set {@code PTE_CONT} in all its PTEs.
- *
- * <p>The search shows that the writes are safe. It does not show that they do what was asked. For example, a fold may
- * wrongly change a PTE's page or permissions. That fold passes as long as the PTEs of the block agree with each other
- * afterwards. The search also does not see:
+ * <p>It shows that the writes are safe, not that they do what was asked: a fold that wrongly changes a page or
+ * permissions passes if the block's PTEs agree afterwards. The search also does not see:
  *
  * <ul>
  *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
@@ -35,20 +29,15 @@ import java.util.stream.Stream;
  * </ul>
  */
 public final class ContpteTieModel extends TieModel {
-    /** The name of the counter for operations during which another CPU has set a bit in a PTE. */
+    /** Counts the operations during which another CPU has set a bit in a PTE. */
     static final String RACED = "raced transitions";
 
-    /** The names of the search's counters: one for each step of the core, and then {@link #RACED}. */
     static final List<String> COUNTERS = Stream.concat(CoreStep.namesOf(ContpteBlocks.class).stream(), Stream.of(RACED))
             .toList();
 
     private final Design design;
 
-    /**
-     * @param preset the size of the machine and the enabled operations
-     * @param design the implementation to check
-     * @throws IllegalArgumentException unless this search {@link #covers} the preset
-     */
+    /** @throws IllegalArgumentException unless this search {@link #covers} the preset */
     public ContpteTieModel(Preset preset, Design design) {
         super(
                 ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false),
@@ -57,10 +46,7 @@ public final class ContpteTieModel extends TieModel {
         this.design = design;
     }
 
-    /**
-     * Whether the core applies to a preset: it has contpte blocks, and a CPU that needs a TLB flush when a block is
-     * folded. A CPU with break-before-make (BBM) level 3 needs no flush, so the core's rules are too strict for it.
-     */
+    /** A CPU with break-before-make level 3 needs no flush at a fold, so the core's rules are too strict for it. */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
         int ptesPerBlock = bounds.cont();

@@ -17,31 +17,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The coverage counters of an exhaustive search, which show what a passing search has really tested. For example, a
- * rule of the form "if A, then B" is only tested where its <em>precondition</em> A holds.
- *
- * <p>The search engine keeps the counters in one flat array. This class defines the index and name of each counter. The
- * array has these groups, in this order:
- *
- * <ol>
- *   <li>for each invariant, how often its precondition held;
- *   <li>for each monitor (a rule about the PTE writes and TLB flushes of a step), how often its precondition held;
- *   <li>for each "review" monitor, how often it was broken. That does not fail the search, but asks a human to look;
- *   <li>for each progress property (calls can finish, all memory can be freed), the states that tested it;
- *   <li>for each race, such as a fork during a migration, the states in which it was under way;
- *   <li>for each kind of operation and each reason to reject it, how often it was rejected for that reason;
- *   <li>single counters, from {@link #STUCK_STATES} on;
- *   <li>for each condition that the design (the implementation under test) asks the search to reach, the states in
- *       which it held.
- * </ol>
- *
- * <p>A counter about states grows by at most 1 per state. A counter about steps grows with each step, as for the
- * rejections, the monitors, and those invariants that speak about a step.
+ * The index and name of each coverage counter in an exhaustive search's flat array. A counter about states grows by at
+ * most 1 per state. Those of rejections, monitors and step invariants grow with each step.
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
 
-    // The index at which each group of counters begins.
     private static final int FIRST_MONITOR = Invariants.ALL.size();
 
     static final int FIRST_REVIEW_MONITOR = FIRST_MONITOR + Monitors.ALL.size();
@@ -50,23 +31,20 @@ final class CoverageCounters {
     private static final int FIRST_REJECTION = FIRST_RACE + RaceCounters.NAMES.size();
     private static final int FIRST_SINGLE = FIRST_REJECTION + Ops.KINDS.size() * REASONS;
 
-    /** The names of the counters, by index. The design's conditions are not included, since they vary. */
+    /** Without the design's conditions, since they vary. */
     static final List<String> NAMES = names();
 
-    /** The names of the hardware monitors. */
     static final Set<String> MONITOR_NAMES =
             Monitors.ALL.stream().map(monitor -> monitor.name()).collect(Collectors.toSet());
 
     /** States in which no operation changes anything. */
     static final int STUCK_STATES = FIRST_SINGLE;
 
-    /** States at the depth limit. */
     static final int STATES_AT_DEPTH_LIMIT = FIRST_SINGLE + 1;
 
-    /** Failures that were ignored, because {@link ExplorationSettings#wantedFailures} asks for other failures. */
+    /** Ignored because {@code ExplorationSettings.wantedFailures} asks for other failures. */
     static final int IGNORED_FAILURES = FIRST_SINGLE + 2;
 
-    /** Steps in which the design made a different choice than the reference implementation. */
     static final int STEPS_WITH_OTHER_CHOICE = FIRST_SINGLE + 3;
 
     /** States whose progress got a search of its own, instead of the cheap {@link ProgressProof}. */
@@ -78,13 +56,10 @@ final class CoverageCounters {
     /** In a search that combines features, such as {@code swap+fork}: states in which one page is affected by all. */
     static final int FEATURES_TOGETHER = FIRST_SINGLE + 6;
 
-    /**
-     * In a search whose machine was enlarged to reach a goal, such as two pages in swap at once: the states that meet
-     * the goal. See {@link Widening}.
-     */
+    /** States that meet the goal of the preset's {@link Widening}. */
     static final int WIDENING_GOAL_MET = FIRST_SINGLE + 7;
 
-    /** Above 0 if the design has had leftovers. A counter also arrives from a cluster's workers and a checkpoint. */
+    /** Above 0 if the design has had leftovers. A counter, since those also arrive from workers and checkpoints. */
     static final int LEFTOVERS = FIRST_SINGLE + 8;
 
     /** The first of the counters for {@link ExplorationSettings#designConditions}, which follow {@link #NAMES}. */
@@ -119,7 +94,6 @@ final class CoverageCounters {
         return List.copyOf(names);
     }
 
-    /** Given the values of all counters, returns those before the single counters, by counter name. */
     static Map<String, Long> countsByName(List<Long> counters) {
         Map<String, Long> counts = new TreeMap<>();
         for (int i = 0; i < FIRST_SINGLE; i++) {
@@ -132,7 +106,6 @@ final class CoverageCounters {
         return counts;
     }
 
-    /** Given the values of all counters, returns how often the precondition of each rule held, by the rule's name. */
     static Map<String, Long> countsByPrecondition(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < Invariants.ALL.size(); i++) {
@@ -147,7 +120,6 @@ final class CoverageCounters {
         return counts;
     }
 
-    /** Given the values of all counters, returns how often each race occurred, by the race's name. */
     static Map<String, Long> countsByRace(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < RaceCounters.NAMES.size(); i++) {
@@ -156,7 +128,6 @@ final class CoverageCounters {
         return counts;
     }
 
-    /** The index of the counter for one reason to reject one kind of operation. */
     static int indexOfRejection(int kind, Rejection reason) {
         return indexOfRejection(kind, reason.ordinal());
     }
@@ -173,9 +144,7 @@ final class CoverageCounters {
         return FIRST_MONITOR + monitor;
     }
 
-    /** Counts each monitor whose bit is set in the mask. */
     static void countMonitors(int monitorMask, Sink sink) {
-        // Visit each set bit, lowest first.
         for (int remaining = monitorMask; remaining != 0; remaining &= remaining - 1) {
             sink.count(indexOfMonitor(Integer.numberOfTrailingZeros(remaining)));
         }

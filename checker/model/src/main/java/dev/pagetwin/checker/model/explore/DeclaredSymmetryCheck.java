@@ -27,28 +27,15 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests the {@code @Symmetric} annotation of a design (an implementation under test). The annotation declares that the
- * design behaves alike however processes, frames and swap slots are numbered. If several states differ only in their
- * numbering, the exhaustive search then visits just one of them. That is safe only if the declaration is true, so
- * this test runs {@link #RUNS} times before the search:
- *
- * <ol>
- *   <li>Draw a short random sequence of operations, and run it on the design.
- *   <li>Run the sequence three more times: with the processes renumbered, with the frames renumbered, and with the
- *       swap slots renumbered.
- *   <li>Require the same result from each step.
- * </ol>
- *
- * <p>The test also compares the design's own data in the two runs. If it differs, the design stores ids of the
- * renumbered kind, such as a map by frame number. The search needs to know that. It cannot renumber ids inside the
- * design's data, so it must keep apart any states that differ in those ids.
+ * Tests a design's {@code @Symmetric} before the search relies on it: short random runs must give the same results with
+ * the processes, frames or slots renumbered. If the design's own data then differs, it stores ids of that kind. The
+ * search cannot renumber those, so it must keep apart the states that differ in them.
  */
 final class DeclaredSymmetryCheck {
     private static final int RUNS = 8;
 
     private static final int[] ID_KINDS = {IdKinds.MM, IdKinds.FRAME, IdKinds.SLOT};
 
-    /** How a message names each of the {@link #ID_KINDS}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
     private final ExplorationSettings settings;
@@ -66,7 +53,7 @@ final class DeclaredSymmetryCheck {
     }
 
     /**
-     * Runs the test, and returns the kinds of id that the design stores in its own state.
+     * Returns the kinds of id that the design stores in its own state.
      *
      * @throws BadInput if a step of a renumbered run gives another result
      */
@@ -86,13 +73,10 @@ final class DeclaredSymmetryCheck {
         return stored;
     }
 
-    /** The result of one step of a run, and a snapshot of the design's own data after the step. */
     private record RecordedStep(String result, long[] designState) {}
 
-    /** Boots the design, takes the prefix without recording it, and records the other steps up to a failure. */
     private List<RecordedStep> runAndRecord(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
-        // A Twin takes each step on both the specification and the design, and compares them.
         Twin twin = new Twin(bounds, kernel, settings.compare(), RunObserver.NONE);
         // While the design is in the specification's state, the invariants would test only the specification.
         LiveRun run = new LiveRun(twin).skippingInvariantsWhileEqual();
@@ -110,11 +94,7 @@ final class DeclaredSymmetryCheck {
         return recorded;
     }
 
-    /**
-     * Repeats a run with the ids of one kind renumbered. Returns whether the design's own data then differs.
-     *
-     * @throws BadInput if a step of the renumbered run gives another result
-     */
+    /** @throws BadInput if a step of the renumbered run gives another result */
     private boolean renumberingChangesDesignData(int kind, List<Op> ops, List<RecordedStep> original) {
         int[] newIds = randomRenumbering(kind);
         boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
@@ -152,7 +132,7 @@ final class DeclaredSymmetryCheck {
         return List.of(new Fork(bootProcess, MmId.of(newId)), new Exit(bootProcess));
     }
 
-    /** A random new number for each id of a kind, as an array from old ids to new ids. */
+    /** An array from old ids to new ids. */
     private int[] randomRenumbering(int kind) {
         boolean hasLargeFoliosOrSeveralDevices = bounds.order() > 0 || bounds.devices() > 1;
         if (kind != IdKinds.MM && hasLargeFoliosOrSeveralDevices) {
@@ -167,17 +147,15 @@ final class DeclaredSymmetryCheck {
             case IdKinds.FRAME -> bounds.pages();
             default -> bounds.slots();
         };
-        // Rotate the ids by a random distance.
         int shift = randomNonZeroBelow(count);
         return IntStream.range(0, count).map(id -> (id + shift) % count).toArray();
     }
 
-    /** A random number from 1 to {@code count - 1}; 0 if {@code count} is 1, which leaves no such number. */
+    /** From 1 to {@code count - 1}, or 0 if {@code count} is 1. */
     private int randomNonZeroBelow(int count) {
         return count == 1 ? 0 : 1 + random.nextInt(count - 1);
     }
 
-    /** The operation with each argument of this kind of id replaced by its new number. */
     private static Op renumber(Op op, int kind, int[] newIds) {
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {

@@ -11,48 +11,27 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs an exhaustive search, which visits every reachable state of a small machine. The {@link ExplorationSettings} say
- * whether it runs the specification alone, or compares it with a design (an implementation under test).
- */
+/** Runs an exhaustive search of the specification, alone or side by side with a design. */
 public final class Exploration {
     private Exploration() {}
 
-    /**
-     * A search back end, which runs in this process or on a cluster.
-     *
-     * @param <E> how the back end fails; a local search has no checked exception
-     */
+    /** A back end, in this process or on a cluster. */
     @FunctionalInterface
     public interface Searcher<E extends Exception> {
-        /**
-         * Searches as {@link Search} does.
-         *
-         * @throws E if the cluster fails
-         */
+        /** @throws E if the cluster fails */
         SearchResult search(Model model, Options options) throws E;
     }
 
-    /**
-     * Aborts a search that skips the invariants, so that it starts again with them. A search may skip them while the
-     * design stays in the specification's states, which are known to satisfy them; see {@link
-     * ExplorationSettings#trustsSpecification}. This exception is thrown as soon as the design fails, or makes another
-     * choice than the specification.
-     */
+    /** Aborts a search that skips the invariants once the design leaves the specification, to start again with them. */
     static final class DesignDiffers extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    /** Explores until all states are visited, a failure that the settings ask for is found, or a limit is reached. */
     public static ExplorationResult run(ExplorationSettings settings, Options options) {
         return run(settings, options, (model, searchOptions) -> new Search(model, searchOptions).run());
     }
 
-    /**
-     * Explores using the given back end.
-     *
-     * @throws E if the back end's cluster fails
-     */
+    /** @throws E if the back end's cluster fails */
     public static <E extends Exception> ExplorationResult run(
             ExplorationSettings settings, Options options, Searcher<E> searcher) throws E {
         long startNanos = System.nanoTime();

@@ -7,12 +7,8 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of the specification that an exhaustive search has loaded, in order to take every operation from it. This
- * class also knows the state's depth, and which operation is being taken.
- *
- * <p>The search engine knows an operation only by its number in the {@link ActionTable}, its <em>action</em>. One
- * action may be taken several times in a state: undisturbed, with a racing access of another CPU, or with another
- * allocation failing. Such a changed form of an action's operation is called a <em>variant</em>.
+ * The specification's state from which a search takes every operation. A variant is a changed form of an action's
+ * operation: with a race, or with another allocation failing.
  */
 final class LoadedState {
     /** The initial state is emitted like a successor of a state at this depth. */
@@ -38,7 +34,7 @@ final class LoadedState {
         this.machine = Machine.boot(bounds);
     }
 
-    /** Decodes the depth and the specification's state, and returns the number of words that they take. */
+    /** Returns the number of words read. */
     int decode(long[] words, int from, int length) {
         depth = depthWords == 0 ? 0 : (int) words[from];
         machine = decoder.decode(words, from + depthWords, length - depthWords);
@@ -83,7 +79,6 @@ final class LoadedState {
         return variant != null;
     }
 
-    /** The operation that is being taken for an action: the current variant, or else the action's own. */
     Op currentOp(int action) {
         Op changedOp = variant;
         return changedOp == null ? actionTable.op(action) : changedOp;

@@ -11,15 +11,8 @@ import java.util.Map;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Checks what a lockless reader of the page tables, such as GUP-fast, sees while the kernel is in the middle of a step.
- * The step is repeated with the reader at each of the {@link RaceMoments}. A reader changes nothing, so the exhaustive
- * search gets no new states from these runs.
- *
- * <p>Every run starts from the <em>loaded</em> state, whose successors the search is computing. An {@code action} is
- * the number of the step's operation. The runs are judged by <em>monitors</em>, which are rules about PTE accesses and
- * TLB flushes. For coverage, this class counts the monitors that have applied.
- *
- * <p>An operation makes the same writes in many states, so steps that have passed are cached.
+ * Checks what a lockless reader, such as GUP-fast, sees at each of the {@link RaceMoments} of a step. A reader changes
+ * nothing, so these runs give no new states. An operation makes the same writes in many states, so passes are cached.
  */
 final class LocklessReaderCheck {
     /** The size at which the cache is emptied. */
@@ -31,10 +24,9 @@ final class LocklessReaderCheck {
     private final QuickChecks quick;
     private final PairStepJudge judge;
 
-    /** The cache. For the key of each step that has passed, it has the bit mask of the monitors that applied. */
+    /** For the key of each step that has passed, the bit mask of the monitors that applied. */
     private final Map<LongArrayList, Integer> monitorsOfPassedSteps = new HashMap<>();
 
-    /** The private data of the design (the kernel code under test) in the loaded state. */
     private long[] loadedDesignState = {};
 
     LocklessReaderCheck(PairSearchParts search, PairStepJudge judge) {
@@ -50,10 +42,7 @@ final class LocklessReaderCheck {
         loadedDesignState = kernel.saveDesignState();
     }
 
-    /**
-     * Describes the step that has just run, for the cache: its hardware events, and the design's data before it. What
-     * a reader sees depends on these. Call this at once, because the next step overwrites the events.
-     */
+    /** What a reader sees depends on these. Call this at once, because the next step overwrites the events. */
     LongArrayList cacheKeyOfLastStep() {
         LongArrayList key = new LongArrayList();
         quick.appendLastEventsToCacheKey(key);
@@ -61,12 +50,7 @@ final class LocklessReaderCheck {
         return key;
     }
 
-    /**
-     * Races each reader with the action, and reports any failure to the sink.
-     *
-     * @param key the result of {@link #cacheKeyOfLastStep} for this action. The number of readers and the kind of
-     *     operation are appended to it
-     */
+    /** {@code key} is the action's {@link #cacheKeyOfLastStep}, to which this appends. */
     void check(int action, List<PteRace> readers, LongArrayList key, Sink sink) {
         key.add(packIntoOneWord(readers.size(), actionTable.kind(action)));
         Integer cached = monitorsOfPassedSteps.get(key);
@@ -100,7 +84,6 @@ final class LocklessReaderCheck {
                 QuickChecks.RacedStepResult run = runWithRace(action, timedRead);
                 if (run.hasFailed()) {
                     hasFailed = true;
-                    // The slow, full check describes the failure, and reports it.
                     judge.judgeInFull(action, sink);
                 } else {
                     appliedMonitors |= run.appliedMonitors();
@@ -116,7 +99,6 @@ final class LocklessReaderCheck {
 
     private QuickChecks.RacedStepResult runWithRace(int action, PteRace race) {
         Raced op = new Raced(actionTable.op(action), race);
-        // Until endVariant, the judge takes the action to mean this operation with its race.
         loaded.beginVariant(op);
         kernel.restore();
         return quick.runWithRace(op, loaded.machine());

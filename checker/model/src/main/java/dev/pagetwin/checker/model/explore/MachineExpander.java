@@ -11,16 +11,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The base class of the expanders of an exhaustive search. An expander loads one encoded state from the search engine,
- * takes every operation in it, and emits the successors to a {@link Sink}. An {@code action} is the number of an
- * operation.
- *
- * <p>A state may have two parts: the specification's {@link Machine}, and a snapshot of the implementation. This class
- * decodes the {@code Machine} and checks its invariants. It also checks <em>progress</em>: the state's running calls
- * can finish, and all memory can then be freed.
+ * The base of the expanders: decodes the specification's state, and checks its invariants and its progress, which means
+ * that its calls can finish and all memory can then be freed.
  */
 abstract class MachineExpander implements Expander {
-    /** The action with which the initial state is emitted. The engine ignores it. */
+    /** The engine ignores it. */
     static final int ACTION_OF_INITIAL_STATE = 0;
 
     final ExplorationSettings settings;
@@ -30,7 +25,6 @@ abstract class MachineExpander implements Expander {
     final CheckedStateCache checkedStates;
     final InvariantCoverage coverage;
 
-    /** Proves progress cheaply for most states, which then need no {@link #checkProgress}. */
     final ProgressProof progressProof;
 
     MachineExpander(ExplorationSettings settings, ActionTable actionTable, CheckedStateCache checkedStates) {
@@ -54,10 +48,9 @@ abstract class MachineExpander implements Expander {
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
-    /** Searches for progress from the loaded state. Returns null on success, and otherwise describes the problem. */
+    /** Null if the loaded state can make progress. */
     abstract @Nullable Stall findStall();
 
-    /** Checks that the loaded state can make progress, and reports the result to the sink. */
     final void checkProgress(Sink sink) {
         sink.count(CoverageCounters.PROGRESS_SEARCHED);
         Stall stall = findStall();
@@ -74,10 +67,6 @@ abstract class MachineExpander implements Expander {
         }
     }
 
-    /**
-     * Emits a successor in a search without an implementation. The engine visits one state for each <em>key</em>.
-     * Without symmetry reduction, the key is just the state's fingerprint: the hash of its encoding.
-     */
     final void emitSpecification(int action, Machine after, Sink sink) {
         Bits encoding = encoder.encode(after);
         long[] words = encoding.array();
@@ -88,9 +77,7 @@ abstract class MachineExpander implements Expander {
             sink.successor(action, fingerprint.hi(), fingerprint.lo(), words, 0, length);
             return;
         }
-        // With symmetry reduction, the key is the hash after the canonicalizer has renumbered the ids in a standard
-        // order. That is slow, so the key is cached by fingerprint. After lookUp or add, that key is the cache's
-        // last key.
+        // The canonical key is slow to compute, so it is cached. After lookUp or add, it is the cache's last key.
         if (!checkedStates.lookUp(fingerprint)) {
             Fingerprint key = encoder.keyOf(canonicalizer.canonicalEncoding(/* hidden= */ null));
             checkedStates.add(fingerprint, key.hi(), key.lo());

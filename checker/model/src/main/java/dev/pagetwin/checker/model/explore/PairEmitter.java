@@ -8,23 +8,13 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Machine;
 import java.util.Arrays;
 
-/**
- * Encodes a successor state of an exhaustive search, and passes it to the search engine's {@link Sink}. The state is a
- * pair: the specification's state and a snapshot of the implementation. If the search has a depth limit, the encoding
- * also holds the depth.
- *
- * <p>{@link PairStepJudge} calls {@link #encode} first, and then one of the methods that emit. Their {@code action} is
- * the number of the operation that has led to the successor. The engine also needs the successor's <em>key</em>, the
- * hash by which it recognises states that it has visited.
- */
+/** Passes a successor, a pair of states, to the engine. Call {@link #encode} first, and then a method that emits. */
 final class PairEmitter {
     private final SuccessorEncoder specEncoder;
     private final PairSymmetry symmetry;
 
-    /** The states in which the implementation was already found to agree with the specification, with their keys. */
     private final CheckedStateCache checkedStates;
 
-    // The successor that was encoded last: its encoding, and the hash of that encoding.
     private long[] words = new long[64];
     private int length;
     private Fingerprint fingerprint = new Fingerprint();
@@ -35,7 +25,7 @@ final class PairEmitter {
         this.checkedStates = checkedStates;
     }
 
-    /** Encodes a successor. The implementation must stay in this state until the successor is emitted. */
+    /** The implementation must stay in this state until the successor is emitted. */
     void encode(Machine spec, Snapshot snapshot) {
         Bits specEncoding = specEncoder.encode(spec);
         int specWords = specEncoding.wordCount();
@@ -48,16 +38,11 @@ final class PairEmitter {
         fingerprint = specEncoder.fingerprintOf(words, length);
     }
 
-    /** Whether the encoded successor is in the cache of checked states. */
     boolean lookUpInCache() {
         return checkedStates.lookUp(fingerprint);
     }
 
-    /**
-     * Emits the encoded successor, and adds it to the cache of checked states.
-     *
-     * @param isCached the result of {@link #lookUpInCache}, which must have been called for this successor
-     */
+    /** {@code isCached} is the result of {@link #lookUpInCache}, which must have been called for this successor. */
     void emitAndCache(int action, boolean isCached, Sink sink) {
         if (!isCached) {
             Fingerprint key = computeKey();
@@ -72,11 +57,6 @@ final class PairEmitter {
         sink.successor(action, key.hi(), key.lo(), words, 0, length);
     }
 
-    /**
-     * The key of the encoded successor. Without symmetry reduction, this is just the hash of its encoding. With
-     * symmetry reduction, states that differ only in the numbering of processes, frames and swap slots get the same
-     * key.
-     */
     private Fingerprint computeKey() {
         Canonicalizer canonicalizer = specEncoder.canonicalizer();
         return canonicalizer == null ? fingerprint : specEncoder.keyOf(symmetry.canonicalEncoding(canonicalizer));

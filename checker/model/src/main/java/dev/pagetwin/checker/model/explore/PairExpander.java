@@ -18,51 +18,30 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state in the exhaustive search of a design (an implementation under test), and reports
- * them to the search engine's {@link Sink}. Each state is a pair: a state of the specification, and a state of a model
- * {@link Kernel} that runs the design.
- *
- * <p>The engine first calls {@link #load} with a state. The two halves of this <em>loaded</em> state are known to
- * agree. Then {@link #expand} tries each <em>action</em>, which is the number of an operation in the {@link
- * ActionTable}:
- *
- * <ol>
- *   <li>The specification rejects some operations in this state. The implementation must reject them too, and must not
- *       change its state.
- *   <li>{@link PairStepRunner} takes each of the other operations on both sides, and emits the successors.
- *   <li>The state must be able to make <em>progress</em>: its calls can finish, and its memory can be freed.
- * </ol>
+ * Computes the successors of a pair: a state of the specification and one of the design's {@link Kernel}, which are
+ * known to agree. The kernel must also reject what the specification rejects, without changing its state.
  */
 final class PairExpander extends MachineExpander {
     private final Design design;
 
-    /** The model kernel that runs the design. This handle saves and restores its state. */
     private final LoadedKernel kernel;
 
-    /** Another handle on the same kernel, which runs steps and reads the state in the specification's terms. */
     private final Implementation impl;
 
-    /** Fast checks that a step agrees on both sides. */
     private final QuickChecks quick;
 
-    /** Decides whether a step has passed, and emits its successor or reports its failure. */
     private final PairStepJudge judge;
 
     private final PairStepRunner stepRunner;
 
-    /** The specification's state at boot. */
     private final Machine bootMachine;
 
     /**
-     * For each action, the ordinal of the {@link Rejection} that the specification gives in the loaded state, or
-     * {@link QuickChecks#NOT_REJECTED} if the action is allowed.
+     * For each action, the ordinal of its {@link Rejection} in the loaded state, or {@link QuickChecks#NOT_REJECTED}.
      */
     private final int[] rejections;
 
-    /**
-     * @param storedIds the kinds of id (process, frame, slot) that the design keeps in its own data. The search merges
-     *     states that differ only in their numbering, but cannot renumber these ids. Null if the kinds are not known
-     */
+    /** @param storedIds the kinds of id in the design's own data, which cannot be renumbered; null if unknown */
     PairExpander(
             ExplorationSettings settings,
             ActionTable actionTable,
@@ -81,7 +60,6 @@ final class PairExpander extends MachineExpander {
         this.kernel = new LoadedKernel(bootedKernel);
         this.rejections = new int[actionTable.size()];
 
-        // Inherited: loaded (the specification's half of the loaded state), coverage, progressProof and encoder.
         PairSearchParts parts =
                 new PairSearchParts(settings, actionTable, loaded, kernel, impl, quick, coverage, progressProof);
         PairSymmetry symmetry = new PairSymmetry(bounds, bootedKernel, impl, storedIds);
@@ -101,15 +79,13 @@ final class PairExpander extends MachineExpander {
         kernel.load(words, from + specWords, length - specWords);
     }
 
-    /** Returns the invariants that the loaded state breaks, or null if there is nothing to report. */
     @Override
     public @Nullable String violation() {
         if (settings.trustsSpecification()) {
             return null;
         }
         if (settings.compare().permitsDesignChoices()) {
-            // In this mode the specification follows the design's choices, and the judge checks the invariants after
-            // each step. They run again here only to count their coverage.
+            // The judge has checked the invariants after each step. They run again only to count their coverage.
             super.violation();
             return null;
         }
@@ -142,12 +118,11 @@ final class PairExpander extends MachineExpander {
         progressProof.beginState(loaded.machine(), sink);
         findAndCheckRejections(sink);
         takeAllowedActions(sink);
-        // Most states need no check: one of their steps gets closer to finishing the calls and freeing the memory, and
-        // the search examines that successor too. ProgressProof has the argument.
+        // Most states need no check. ProgressProof has the argument.
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
-        // "Stuck" means that no step has changed the state. This is only a statistic, and no failure.
+        // Only a statistic, and no failure.
         if (judge.isStateStuck()) {
             sink.count(CoverageCounters.STUCK_STATES);
         }
@@ -156,7 +131,6 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Fills in {@link #rejections}, and checks that the implementation rejects the same operations. */
     private void findAndCheckRejections(Sink sink) {
         // For speed, all rejected operations run as one batch, and the kernel's state is checked only at the end.
         boolean rejectsAlike = actionTable.findAndCompareRejections(quick, loaded.machine(), /* reasons= */ rejections);
@@ -165,10 +139,6 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /**
-     * Runs the rejected operations one by one, after their batch has failed. Reports an operation if the implementation
-     * does not reject it for the same reason, or if it changes the implementation's state.
-     */
     private void checkEachRejection(Sink sink) {
         boolean foundMismatch = false;
         for (int action = 0; action < rejections.length; action++) {
@@ -191,7 +161,6 @@ final class PairExpander extends MachineExpander {
         return quick.isRejected(actionTable.op(action), expected) && kernel.isInLoadedState();
     }
 
-    /** Takes each action that the specification allows, and counts the rejections of the others. */
     private void takeAllowedActions(Sink sink) {
         // The check of the rejections has left the kernel in the loaded state.
         kernel.setNeedsRestore(false);
@@ -205,10 +174,6 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /**
-     * Counts the design's {@code @Sometimes} conditions that hold in the loaded state. Each must hold in some state of
-     * the search.
-     */
     private void countDesignConditions(Sink sink) {
         // The conditions have consecutive counters, in the order of the map.
         int counter = CoverageCounters.FIRST_DESIGN_CONDITION;
@@ -221,7 +186,6 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Says why the implementation cannot make progress from the loaded state; null if it can. */
     @Override
     @Nullable
     Stall findStall() {

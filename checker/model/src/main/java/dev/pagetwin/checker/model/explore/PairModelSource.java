@@ -10,14 +10,9 @@ import dev.pagetwin.spec.preset.Presets;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A serialisable {@link ExplorationSettings} for remote workers.
+ * A serialisable {@link ExplorationSettings} for remote workers. A null {@code design} means the specification alone.
  *
- * @param preset the preset name
- * @param design the implementation under test, or null for the specification alone
  * @param profileDesign the design to which the preset is adapted; it also gives the mode of comparison
- * @param symmetry whether to merge states that differ only in the numbering of ids
- * @param depth the maximum number of steps
- * @param maxStates the number of states beyond which no further level is expanded
  * @param bugId the seeded bug whose divergences to report, or null for all
  */
 public record PairModelSource(
@@ -36,7 +31,6 @@ public record PairModelSource(
         return new PairModel(settings());
     }
 
-    /** Resolves the names into search parameters. */
     public ExplorationSettings settings() {
         Preset named = Presets.get(preset);
         DesignName wanted = design;

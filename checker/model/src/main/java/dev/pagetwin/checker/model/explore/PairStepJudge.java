@@ -18,16 +18,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges a step that the design (the implementation under test) has just taken in an exhaustive search. If the step is
- * correct, emits the successor state to the search engine's {@link Sink}. Otherwise reports the failure there. Each
- * step starts from the <em>loaded</em> state, and its {@code action} is the number of its operation.
- *
- * <ol>
- *   <li>The caller first tries {@link #emitIfQuickChecksPass}, which accepts nearly all steps cheaply.
- *   <li>Any other step goes to {@link #judgeInFull}, which describes the failure. But some searches permit the design
- *       to make another choice than the specification, if that is safe. The full check may then accept the step after
- *       all.
- * </ol>
+ * Judges the step that the design has just taken, and emits its successor or reports its failure. Try
+ * {@link #emitIfQuickChecksPass} first, which accepts nearly all steps cheaply, and then {@link #judgeInFull}.
  */
 final class PairStepJudge {
     private final ExplorationSettings settings;
@@ -42,19 +34,14 @@ final class PairStepJudge {
     private final QuickChecks quick;
     private final StepChecker checker;
 
-    /** Evaluates the rules for {@link #checker}, and remembers for coverage which of them applied to the last step. */
     private final Oracle oracleOfChecker = new Oracle();
 
     /** True as long as no step has changed the loaded state, or has failed the quick checks. */
     private boolean isStateStuck;
 
-    /**
-     * If the quick checks have just refused a step because the kernel was not in the expected state: that state.
-     * Otherwise null. Only {@link #judgeInFull} reads this, to detect a design that is not deterministic.
-     */
+    /** The state that the quick checks have just refused, or null. It serves to detect a nondeterministic design. */
     private @Nullable Machine refusedSuccessor;
 
-    /** @param search the parts of the search that this judge shares with its expander */
     PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
         this.settings = search.settings();
         this.design = design;
@@ -66,20 +53,19 @@ final class PairStepJudge {
         this.progressProof = search.progressProof();
         this.emitter = emitter;
         this.quick = search.quick();
-        // Even with Compare.PROGRESS, this checker does not look for deadlocks. PairExpander does that once for each
-        // state.
+        // PairExpander looks for deadlocks once for each state, so this checker does not.
         Compare compare = permitsDesignChoices ? Compare.REFINEMENT : Compare.STATE;
         this.checker = new StepChecker(search.impl(), compare, oracleOfChecker);
     }
 
-    /** Emits the initial state without comparing the two models. A mismatch shows after the first step from it. */
+    /** Does not compare the two models. A mismatch shows after the first step. */
     void emitInitialState(Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
         boolean isCached = emitter.lookUpInCache();
         emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, isCached, sink);
     }
 
-    /** Call this before the first step from each state. The state counts as stuck until a step changes it. */
+    /** Call this before the first step from each state. */
     void beginState() {
         isStateStuck = true;
     }
@@ -94,12 +80,7 @@ final class PairStepJudge {
 
     // ---- the quick checks
 
-    /**
-     * Emits the state after a step that the implementation has just taken. Returns false if the specification and the
-     * implementation differ, or the step breaks an invariant.
-     *
-     * @param expected the outcome of the step in the specification
-     */
+    /** Returns false if the two models differ, or the step breaks an invariant. */
     boolean emitIfQuickChecksPass(int action, Outcome expected, Sink sink) {
         if (checksInvariants() && breaksInvariant(action, expected, sink)) {
             return false;
@@ -123,11 +104,7 @@ final class PairStepJudge {
         return emitSelfLoopOrSuccessor(action, successor, snapshot, sink);
     }
 
-    /**
-     * Like {@link #emitIfQuickChecksPass}, for a step with a race, which may have one of several outcomes.
-     *
-     * @param actual the implementation's result
-     */
+    /** Like {@link #emitIfQuickChecksPass}, for a step with a race, which may have one of several outcomes. */
     boolean emitIfAnyOutcomePasses(int action, Result actual, List<Outcome> allowed, Sink sink) {
         for (Outcome outcome : allowed) {
             if (outcome.result().equals(actual) && emitIfQuickChecksPass(action, outcome, sink)) {
@@ -142,8 +119,7 @@ final class PairStepJudge {
     private boolean emitSelfLoopOrSuccessor(int action, Machine successor, Snapshot snapshot, Sink sink) {
         boolean isKernelUnchanged = kernel.isLoadedSnapshot(snapshot);
         kernel.setNeedsRestore(!isKernelUnchanged);
-        // A snapshot omits the counters that the kernel keeps for speed, such as its number of PMD mappings. So these
-        // need a check of their own.
+        // A snapshot omits the counters that the kernel keeps for speed, so check them separately.
         if (isKernelUnchanged && isLoadedMachine(successor) && quick.hasCorrectKernelCounters()) {
             sink.selfLoop(action);
             return true;
@@ -163,10 +139,7 @@ final class PairStepJudge {
         return !coverage.invariantsBrokenBy(step, sink).isEmpty();
     }
 
-    /**
-     * Emits a successor if the implementation is in the specification's state, and returns whether it is. If the two
-     * were compared before, only the kernel's counters are checked, because snapshots omit them.
-     */
+    /** If the two were compared before, only the kernel's counters are checked, because snapshots omit them. */
     private boolean emitIfStatesAgree(int action, Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
         boolean wasComparedBefore = emitter.lookUpInCache();
@@ -179,7 +152,6 @@ final class PairStepJudge {
         return true;
     }
 
-    /** Whether the quick checks find the implementation in this state of the specification. */
     private boolean implementationMatches(Machine after) {
         if (!permitsDesignChoices) {
             // The states must be equal, apart from differences that no program can see.
@@ -191,10 +163,7 @@ final class PairStepJudge {
 
     // ---- the full check
 
-    /**
-     * Judges a step that the quick checks did not accept. If the step is a permitted choice of the design, emits its
-     * successor and returns true. Otherwise reports the failure and returns false.
-     */
+    /** Emits the successor of a permitted choice and returns true, or else reports the failure. */
     boolean judgeInFull(int action, Sink sink) {
         restartSearchIfInvariantsAreSkipped();
         Machine refused = refusedSuccessor;
@@ -222,13 +191,7 @@ final class PairStepJudge {
         report(action, failure, sink);
     }
 
-    /**
-     * With design choices, the step may be correct. It is judged from its recorded result, and not run again: a design
-     * that is not deterministic might pass a second run, and that would look like a permitted choice.
-     *
-     * @param refused the successor that the quick checks did not find in the kernel, or null
-     * @return whether the step is correct
-     */
+    /** Judges the recorded result: a nondeterministic design might pass a second run, as if by a permitted choice. */
     private boolean acceptChoiceOrReport(int action, @Nullable Machine refused, Sink sink) {
         Op op = loaded.currentOp(action);
         JudgedStep judged = quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
@@ -245,7 +208,6 @@ final class PairStepJudge {
         return true;
     }
 
-    /** Reports a failure, unless the search asks only for other failures. */
     private void report(int action, Divergence divergence, Sink sink) {
         if (settings.wantedFailures().test(divergence)) {
             sink.violatingTransition(action, divergence.failure().verdict());
@@ -255,7 +217,6 @@ final class PairStepJudge {
     }
 
     private void countAndEmitChoice(int action, JudgedStep step, Sink sink) {
-        // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the step.
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         // Unless the step had a race or an added allocation failure, it may help to prove that calls can finish.
         if (!loaded.isTakingVariant()) {
@@ -275,8 +236,7 @@ final class PairStepJudge {
     }
 
     /**
-     * Call this if the design may have reached a state that the specification alone would not. Such a state needs the
-     * invariants, so the exception makes {@link Exploration} start again with them.
+     * A state that the specification alone would not reach needs the invariants, so {@link Exploration} starts again.
      */
     private void restartSearchIfInvariantsAreSkipped() {
         if (!checksInvariants()) {

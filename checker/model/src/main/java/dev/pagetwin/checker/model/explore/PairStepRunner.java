@@ -8,15 +8,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
 
-/**
- * Takes one operation on both the specification and the design (the implementation under test), in an exhaustive
- * search. {@link PairStepJudge} then compares the two, and reports the successor or the failure to the search engine's
- * {@link Sink}. Every step starts from the <em>loaded</em> state, whose successors the search is computing.
- *
- * <p>The engine knows an operation only by its number, the {@code action}. Under the same number, this class also takes
- * <em>variants</em> of the operation: with each of its allocations for saving tags failing in turn, and with a racing
- * access of another CPU.
- */
+/** Takes one operation on both models, and its variants: with each tag allocation failing, and with each race. */
 final class PairStepRunner {
     private final ActionTable actionTable;
     private final LoadedState loaded;
@@ -27,7 +19,6 @@ final class PairStepRunner {
     private final PairStepJudge judge;
     private final RacedStepRunner racedSteps;
 
-    /** Whether the design may make another choice than the specification, if that choice is safe. */
     private final boolean permitsDesignChoices;
 
     PairStepRunner(PairSearchParts search, PairStepJudge judge) {
@@ -47,7 +38,6 @@ final class PairStepRunner {
         racedSteps.beginState();
     }
 
-    /** Takes an action that the specification allows, and then each of its variants. */
     void takeWithAllVariants(int action, Sink sink) {
         int allocations = takeStep(action, sink);
         SavesTags save = actionTable.tagSaveWithInjectedFailure(action);
@@ -56,12 +46,7 @@ final class PairStepRunner {
         }
     }
 
-    /**
-     * Takes the action, or its current variant, and has it judged. If the step is correct and not a variant, takes it
-     * again with each of its races.
-     *
-     * @return the number of allocations that the implementation attempted in the run without a race
-     */
+    /** Returns the number of allocations that the implementation attempted without a race. */
     private int takeStep(int action, Sink sink) {
         kernel.prepareForStep();
         Op op = loaded.currentOp(action);
@@ -78,17 +63,11 @@ final class PairStepRunner {
         return allocations;
     }
 
-    /**
-     * Runs an operation on the implementation. Checks its result, and the <em>monitors</em>: the rules about its PTE
-     * writes and TLB flushes.
-     *
-     * @return {@link QuickChecks#CHECK_FAILED} if a check fails; otherwise a bit mask of the monitors that have applied
-     */
+    /** Returns {@link QuickChecks#CHECK_FAILED}, or a bit mask of the monitors that have applied. */
     private int runOnKernel(int action, Op op, Result expected) {
         return quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), expected);
     }
 
-    /** Emits the successor of the step that has just run, or reports its failure. Returns whether it was correct. */
     private boolean judgeStep(int action, Outcome expected, int appliedMonitors, Sink sink) {
         boolean resultAndMonitorsPass = appliedMonitors != QuickChecks.CHECK_FAILED;
         if (resultAndMonitorsPass && judge.emitIfQuickChecksPass(action, expected, sink)) {
@@ -101,18 +80,8 @@ final class PairStepRunner {
     }
 
     /**
-     * Repeats an operation that saves tags, and lets its allocations fail in other patterns. For a design that always
-     * attempts three allocations, the patterns are these (x fails, . succeeds):
-     *
-     * <pre>
-     * nth   from the nth on   only the nth
-     * 1     xxx               x..
-     * 2     .xx               .x.
-     * 3     ..x               (the same)
-     * </pre>
-     *
-     * @param save the action's own operation, which the caller has taken already. Its pattern is {@code xxx}
-     * @param allocationsOfSave the number of allocations that {@code save} has attempted
+     * With three allocations (x fails), the caller has taken {@code xxx}. This adds {@code x..}, {@code .xx},
+     * {@code .x.} and {@code ..x}.
      */
     private void takeWithEachAllocationFailing(int action, SavesTags save, int allocationsOfSave, Sink sink) {
         for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
@@ -122,8 +91,7 @@ final class PairStepRunner {
             if (allocations < nth) {
                 break;
             }
-            // If the specification succeeds despite the injected failure, it makes fewer than n allocations. The design
-            // makes more, and so would fail. Skip these variants, unless the design may differ in that way.
+            // The specification makes fewer than n allocations, and the design more. Skip that unless it may differ.
             if (!permitsDesignChoices && succeedsInSpecification(failsFromNth)) {
                 break;
             }
@@ -144,7 +112,6 @@ final class PairStepRunner {
         return op.step(loaded.machine()).result().equals(Result.OK);
     }
 
-    /** Runs a variant of the action on the implementation, only to count the allocations that it attempts. */
     private int countAllocationsOf(int action, Op variant) {
         kernel.restore();
         kernel.setNeedsRestore(true);

@@ -11,19 +11,9 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Symmetry reduction for an exhaustive search of the specification together with an implementation. States that differ
- * only in the numbering of processes, frames and swap slots get the same <em>canonical encoding</em>, so the search
- * visits only one of them.
- *
- * <p>The {@link Canonicalizer} renumbers the specification's state. This class adds what only the implementation holds,
- * so that states which differ there stay apart:
- *
- * <ul>
- *   <li>The {@link HiddenState}, such as raw tag memory and the saved tags of each swap slot. It can be renumbered.
- *   <li>The private data of the <em>design</em>, the replaceable code that saves tags. It cannot be renumbered. If the
- *       design is declared {@code @Symmetric}, the data is appended unchanged. Any other design may hold only the saved
- *       tags that the {@code HiddenState} already has.
- * </ul>
+ * Symmetry reduction for a pair of states. It adds what only the implementation holds, so that states which differ
+ * there stay apart. The {@link HiddenState} can be renumbered, but the design's private data cannot. That is appended
+ * unchanged if the design is {@code @Symmetric}. Any other design may hold only the saved tags.
  */
 final class PairSymmetry {
     private static final int TAGS_PER_WORD = 16;
@@ -51,10 +41,6 @@ final class PairSymmetry {
         this.wordsPerSavedTags = 1 + Math.ceilDiv(bounds.granules(), TAGS_PER_WORD);
     }
 
-    /**
-     * The canonical encoding of a pair of states: the specification's state, which the caller has just encoded, and the
-     * kernel's current state.
-     */
     Bits canonicalEncoding(Canonicalizer canonicalizer) {
         BitSet stored = storedIds;
         if (stored == null) {
@@ -68,11 +54,7 @@ final class PairSymmetry {
         return code;
     }
 
-    /**
-     * The implementation's state that the specification lacks.
-     *
-     * @throws IllegalStateException if the design holds other data than the saved tags in that state
-     */
+    /** @throws IllegalStateException if the design holds other data than the saved tags in that state */
     private HiddenState hiddenState() {
         HiddenState hiddenState = impl.hiddenState();
         int wordsAddedSinceBoot = kernel.designState().save().length - bootDesignWords;

@@ -11,19 +11,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Counts which races an exhaustive search has reached, as one group of its {@link CoverageCounters}. A race is counted
- * in each state in which two activities are in progress at once. The counters are in this order:
- *
- * <ol>
- *   <li>each pair of calls, in two processes;
- *   <li>each call together with each kind of background work: reclaim, migration, writeback and swapoff.
- * </ol>
+ * Counts the states in which two activities are in progress at once: each pair of calls, and then each call with each
+ * kind of background work.
  */
 final class RaceCounters {
-    /** The kinds of call that a process can be in the middle of, such as a fork or a swap-in. */
     private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
 
-    /** The kinds of work that the kernel does in the background. */
     private enum BackgroundWork {
         /** Reclaim shows in a state as the lock that it holds on a folio. */
         RECLAIM("a locked folio"),
@@ -49,13 +42,10 @@ final class RaceCounters {
 
     private static final BackgroundWork[] BACKGROUND_WORK = BackgroundWork.values();
 
-    /** The name of each counter. */
     static final List<String> NAMES = names();
 
-    /** The index of the first of these counters among all coverage counters. */
     private final int firstCounter;
 
-    /** For each of the {@link #CALLS}, the number of processes that are in it. */
     private final int[] processesInCall = new int[CALLS.size()];
 
     RaceCounters(int firstCounter) {
@@ -81,7 +71,6 @@ final class RaceCounters {
         return OpKind.toKebabCase(CALLS.get(call).getSimpleName());
     }
 
-    /** Counts the races that are under way in a state. */
     void count(Machine m, Sink sink) {
         boolean isAnyCallInProgress = m.mms().any(mm -> mm.call() != null);
         if (!isAnyCallInProgress) {

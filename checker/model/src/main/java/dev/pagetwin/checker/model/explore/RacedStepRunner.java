@@ -20,28 +20,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Repeats a step of an exhaustive search while another CPU accesses memory. The step runs once for each of the {@link
- * RaceMoments}, such as "just before the second PTE write". There are two kinds of racing access:
- *
- * <ul>
- *   <li>A load or store, for which the hardware may set the access flag or the dirty bit of a PTE. Such a run can lead
- *       to a new state, which is emitted to the search engine's {@link Sink} as a further successor.
- *   <li>A lockless reader, such as GUP-fast. This class leaves those to {@link LocklessReaderCheck}.
- * </ul>
- *
- * <p>Every run starts from the <em>loaded</em> state, whose successors the search is computing. An {@code action} is
- * the number of the step's operation.
+ * Repeats a step at each of the {@link RaceMoments}, while another CPU's load or store may mark a PTE. Such a run can
+ * give a further successor. Lockless readers are left to {@link LocklessReaderCheck}.
  */
 final class RacedStepRunner {
-    /**
-     * The accesses that could race with a step.
-     *
-     * @param races the accesses of another CPU to the contpte blocks that the step has written
-     * @param readerCacheKey identifies the step in the cache of the {@link LocklessReaderCheck}
-     */
     record RacesOfStep(Set<PteRace> races, LongArrayList readerCacheKey) {}
 
-    /** What a raced run has done: its result, the access flag or dirty bit that hardware set, and the new state. */
     private record RaceEffect(Result result, HardwareEvent.Marked hardwareUpdate, Snapshot state) {}
 
     private final ActionTable actionTable;
@@ -53,7 +37,7 @@ final class RacedStepRunner {
     private final LocklessReaderCheck readerCheck;
     private final boolean presetHasRaces;
 
-    /** Whether racing loads are tried. A load only sets the access flag, so they are tried only with aging. */
+    /** A load only sets the access flag, so loads are tried only with aging. */
     private final boolean triesLoads;
 
     RacedStepRunner(PairSearchParts search, PairStepJudge judge) {
@@ -75,10 +59,7 @@ final class RacedStepRunner {
         }
     }
 
-    /**
-     * The races of the step that has just run; null if it has none. The result is also null if the step was already a
-     * <em>variant</em> of its operation, with a race or an added allocation failure.
-     */
+    /** Null if the step has no races, or was already a variant of its operation. */
     @Nullable
     RacesOfStep racesOfLastStep() {
         if (!presetHasRaces || loaded.isTakingVariant()) {
@@ -91,7 +72,6 @@ final class RacedStepRunner {
         return new RacesOfStep(races, readerCheck.cacheKeyOfLastStep());
     }
 
-    /** Takes the action with each race at each moment. */
     void takeAll(int action, RacesOfStep racesOfStep, Sink sink) {
         List<PteRace> readers = new ArrayList<>();
         for (PteRace race : racesOfStep.races()) {
@@ -107,35 +87,28 @@ final class RacedStepRunner {
         readerCheck.check(action, readers, racesOfStep.readerCacheKey(), sink);
     }
 
-    /**
-     * Races a load or store with the action. A run adds nothing new if the access set no bit in a PTE, or if it had the
-     * same effect at an earlier moment.
-     */
+    /** A run adds nothing new if the access set no bit in a PTE, or if it had the same effect at an earlier moment. */
     private void takeAtEachMoment(int action, PteRace race, Sink sink) {
-        // race says which access happens. timedRace is the same access at one particular moment.
         Set<RaceEffect> seenEffects = new HashSet<>();
         PteRace timedRace = RaceMoments.first(race);
         while (timedRace != null) {
             Raced op = new Raced(actionTable.op(action), timedRace);
-            // Record the raced operation, so that the judge sees the race although it is passed only the action.
+            // The judge is passed only the action, so record the race.
             loaded.beginVariant(op);
             kernel.restore();
             QuickChecks.RacedStepResult run = quick.runWithRace(op, loaded.machine());
             HardwareEvent.Marked update = run.hardwareUpdate();
             if (run.hasFailed()) {
-                // The quick checks have found a problem. The slow, full check decides whether it is a failure.
                 judge.judgeInFull(action, sink);
             } else if (update != null) {
                 boolean isNewEffect = seenEffects.add(new RaceEffect(run.result(), update, kernel.currentSnapshot()));
                 if (isNewEffect) {
-                    // The specification allows the access to come wholly before the step, or wholly after it.
-                    // outcomes() adds the access in both orders. Raced.apply() takes only the step, without the race.
+                    // The access may come wholly before the step or wholly after it. Raced.apply() leaves it out.
                     Function<Machine, Outcome> stepWithoutRace = op::apply;
                     List<Outcome> allowed = race.outcomes(loaded.machine(), update.contiguous(), stepWithoutRace);
                     emitMatchingOutcome(action, run, allowed, sink);
                 }
             }
-            // Once the access comes too late to overlap the step, RaceMoments ends the current series of moments.
             boolean accessWasDuringStep = run.overlapped();
             timedRace = RaceMoments.next(timedRace, accessWasDuringStep);
         }
@@ -144,10 +117,8 @@ final class RacedStepRunner {
         kernel.setNeedsRestore(true);
     }
 
-    /** Emits the allowed outcome that the run has reached. If there is none, leaves the run to the full check. */
     private void emitMatchingOutcome(int action, QuickChecks.RacedStepResult run, List<Outcome> allowed, Sink sink) {
         if (judge.emitIfAnyOutcomePasses(action, run.result(), allowed, sink)) {
-            // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the run.
             CoverageCounters.countMonitors(run.appliedMonitors(), sink);
         } else {
             judge.judgeInFull(action, sink);

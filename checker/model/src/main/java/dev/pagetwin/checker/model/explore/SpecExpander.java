@@ -13,15 +13,7 @@ import dev.pagetwin.spec.op.SavesTags;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Computes the successors of a state in an exhaustive search of the specification alone, without an implementation.
- * The search engine first loads the state. {@link #expand} then takes every operation that the specification allows,
- * checks the invariants of that step, and emits the successor to the engine's {@link Sink}. An {@code action} is the
- * number of an operation.
- *
- * <p>This class also checks <em>progress</em>: the state's running calls can finish, and all memory can then be freed.
- * For most states, the cheap {@link ProgressProof} shows that. The others need a {@link LivenessCheck}.
- */
+/** Computes the successors of a state of the specification alone, and checks its invariants and progress. */
 final class SpecExpander extends MachineExpander {
     private final LivenessCheck<Machine> liveness;
 
@@ -30,7 +22,6 @@ final class SpecExpander extends MachineExpander {
         this.liveness = LivenessCheck.ofSpecification(settings.preset().bounds());
     }
 
-    /** Says why the loaded state cannot make progress; null if it can. */
     @Override
     @Nullable
     Stall findStall() {
@@ -77,7 +68,6 @@ final class SpecExpander extends MachineExpander {
         return after == loaded.machine() || actionTable.onlyObserves(action) || after.equals(loaded.machine());
     }
 
-    /** Takes the action's operation, or the variant that {@code loaded} has been given. Returns the state after it. */
     private Machine take(int action, Sink sink) {
         Op op = loaded.currentOp(action);
         TakenStep step = new TakenStep(loaded.machine(), op, op.step(loaded.machine()));
@@ -90,11 +80,7 @@ final class SpecExpander extends MachineExpander {
         return step.after();
     }
 
-    /**
-     * Some actions save tags, and inject a failure into the first allocation. For such an action, takes its
-     * <em>variants</em>: the second allocation is the first to fail, then the third, and so on. Linux gives up at the
-     * first failure, so the allocations after it do not matter.
-     */
+    /** Lets the second allocation fail first, then the third, and so on. Linux gives up at the first failure. */
     private void takeWithLaterAllocationFailing(int action, Sink sink) {
         SavesTags save = actionTable.tagSaveWithInjectedFailure(action);
         if (save != null) {

@@ -8,30 +8,17 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state in an exhaustive search that checks the full specification against a
- * <em>core</em>, a small specification of one subject. See {@link TieModel} for that search.
- *
- * <p>The search engine first loads a state. {@link #expand} then takes each operation in it, and maps the states before
- * and after to states of the core. The subclass decides whether the core <em>explains</em> the operation: steps of the
- * core must lead from the one state to the other. The invariants of the full specification are not checked, and no
- * implementation runs.
- *
- * @param <S> the record that holds a state of the core
+ * Computes successors for a tie of the full specification to a core, whose steps must explain each operation. The full
+ * specification's invariants are not checked, and no implementation runs.
  */
 abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     SpecTieExpander(TieModel model) {
         super(model.settings, model.actionTable, model.cache.forAnotherWorker());
     }
 
-    /** Maps a state of the full specification to a state of the core. */
     abstract S coreOf(Machine state);
 
-    /**
-     * Whether steps of the core lead from {@code before} to {@code after}. Counts those steps in the sink, and must not
-     * change either state.
-     *
-     * @param action the number of the operation that the full specification has taken in {@code step}
-     */
+    /** Counts the core's steps in the sink, and must not change either state. */
     abstract boolean isExplained(int action, TakenStep step, S before, S after, Sink sink);
 
     @Override
@@ -45,7 +32,6 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
         return TieModel.coreInvariantViolation(coreOf(loaded.machine()));
     }
 
-    /** Always null: this search does not look for deadlocks or leaks. */
     @Override
     final @Nullable Stall findStall() {
         return null;
@@ -74,7 +60,6 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
         }
     }
 
-    /** Takes an operation in the loaded state; returns null if the specification rejects it. */
     private @Nullable TakenStep take(Op op) {
         Machine state = loaded.machine();
         return op.guard(state) == null ? new TakenStep(state, op, op.step(state)) : null;

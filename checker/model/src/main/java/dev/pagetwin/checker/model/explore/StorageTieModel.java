@@ -13,23 +13,14 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 
 /**
- * An exhaustive search that checks the full specification against {@link DynamicTagStorage}. That class is the
- * <em>core</em> (small specification) of dynamic tag storage, which lends RAM that is reserved for tags to programs.
- * For each operation, the search maps the states before and after it to states of the core. Steps of the core must lead
- * from the one state to the other.
- *
- * <p>The search accepts any steps of the core for any operation. So it shows that an operation is safe, but not that it
- * does what was asked. The core has no tag values, so the search does not find a lost tag; {@link StorageStates} says
- * what else it cannot see. No implementation runs here. The command {@code explore} compares the implementation with
- * the full specification.
+ * Ties the full specification to the core {@link DynamicTagStorage}. Any steps of the core may explain any operation,
+ * so it shows that an operation is safe, not that it does what was asked. {@link StorageStates} says what it cannot
+ * see.
  */
 public final class StorageTieModel extends TieModel {
     private static final List<String> STEPS = CoreStep.namesOf(DynamicTagStorage.class);
 
-    /**
-     * @param preset the size of the machine and the enabled operations
-     * @throws IllegalArgumentException unless this search {@link #covers} the preset
-     */
+    /** @throws IllegalArgumentException unless this search {@link #covers} the preset */
     public StorageTieModel(Preset preset) {
         super(
                 ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
@@ -37,7 +28,6 @@ public final class StorageTieModel extends TieModel {
                 covers(preset));
     }
 
-    /** Whether the preset's machine has tag storage, and lends it to the page allocator. */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
         boolean hasTagStorage = !bounds.regions().isEmpty();
@@ -50,7 +40,6 @@ public final class StorageTieModel extends TieModel {
         return "the specification in " + settings.preset().name();
     }
 
-    /** The names of the search's counters. There is one for each step of the core, to count how often it was taken. */
     @Override
     public List<String> counters() {
         return STEPS;

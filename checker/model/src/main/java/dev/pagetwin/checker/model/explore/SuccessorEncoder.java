@@ -10,16 +10,8 @@ import dev.pagetwin.spec.Machine;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Encodes and hashes a state of the specification for the engine of an exhaustive search. The state is a successor of
- * the {@link LoadedState}, from which the search is taking steps. Each method returns a buffer that its next call
- * overwrites. There are two hashes of a state:
- *
- * <ul>
- *   <li>Its <em>fingerprint</em> is the hash of its encoding as it is.
- *   <li>Its <em>key</em> is the hash of its <em>canonical</em> encoding, in which processes, frames and swap slots are
- *       renumbered in a standard order. The engine visits one state for each key, and so skips states that differ only
- *       in their numbering. If this symmetry reduction is off, the key is the fingerprint.
- * </ul>
+ * Encodes and hashes a successor of the {@link LoadedState}. Each method returns a buffer that its next call
+ * overwrites. The fingerprint hashes the encoding as it is, and the key hashes the canonical encoding.
  */
 final class SuccessorEncoder {
     private final LoadedState loaded;
@@ -52,7 +44,7 @@ final class SuccessorEncoder {
         return fingerprint;
     }
 
-    /** The object that computes the canonical encoding of the last encoded state; null if symmetry reduction is off. */
+    /** Null if symmetry reduction is off. */
     @Nullable
     Canonicalizer canonicalizer() {
         return canonicalizer;

@@ -17,27 +17,18 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An exhaustive search that ties the full specification to {@link TaggedSwap}, the <em>core</em> (small specification)
- * of tagged swap: it checks that the two behave alike. The {@link SwapTable} lists, for each operation, the sequences
- * of core steps that it may stand for. Whenever the search takes an operation, a {@link SwapExplainer} must find a
- * listed sequence that has the same effect. An operation that fails must leave the core's state unchanged.
- *
- * <p>An <em>action</em> is the number of an operation with one choice of arguments.
+ * Ties the full specification to the core {@link TaggedSwap}: each operation must have the effect of a sequence that
+ * {@link SwapTable} lists for it. One that fails must leave the core's state unchanged.
  */
 public final class SwapTieModel extends TieModel {
-    /** The explainer of each action. */
     private final List<SwapExplainer> explainers;
 
-    /** The names of the coverage counters: one for each sequence of each operation. */
     private final List<String> counters = new ArrayList<>();
 
-    /** For each action, the index in {@link #counters} of its first sequence. Its other sequences come right after. */
+    /** The action's other sequences come right after. */
     private final List<Integer> firstCounterOfAction = new ArrayList<>();
 
-    /**
-     * @param preset the size of the machine and the enabled operations
-     * @throws IllegalArgumentException unless the {@link SwapTable} covers the preset
-     */
+    /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
     public SwapTieModel(Preset preset) {
         super(
                 ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
@@ -64,10 +55,7 @@ public final class SwapTieModel extends TieModel {
         return "the specification in " + settings.preset().name();
     }
 
-    /**
-     * The names of the counters. For example, {@code zap [zap, freeSwap]} counts how often the operation {@code zap}
-     * matched the core steps {@code zap} and {@code freeSwap}.
-     */
+    /** For example, {@code zap [zap, freeSwap]} counts how often the operation {@code zap} matched these core steps. */
     @Override
     public List<String> counters() {
         return counters;
@@ -88,7 +76,6 @@ public final class SwapTieModel extends TieModel {
             return SwapStates.coreViewOf(state);
         }
 
-        /** Checks that the specification and the core use the same swap slots, and then the core's invariants. */
         @Override
         public @Nullable String violation() {
             TaggedSwap core = coreOf(loaded.machine());

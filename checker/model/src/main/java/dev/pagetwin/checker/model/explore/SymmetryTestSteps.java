@@ -13,16 +13,14 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws the short random sequences of operations with which {@link DeclaredSymmetryCheck} tests a design. The
- * specification allows each step. Even a short run should get pages through swap. So each draw prefers a kind of
- * operation that was seldom taken, and never picks a step that changes nothing.
+ * Draws short random runs for {@link DeclaredSymmetryCheck}. Even those should get pages through swap, so each draw
+ * prefers a kind of operation that was seldom taken, and never picks a step that changes nothing.
  */
 final class SymmetryTestSteps {
     private static final int STEPS_PER_RUN = 40;
 
     private final Bounds bounds;
 
-    /** All steps that the search may take. The number of a step in this table is called an action. */
     private final ActionTable actionTable;
 
     private final Random random;
@@ -33,7 +31,6 @@ final class SymmetryTestSteps {
         this.random = random;
     }
 
-    /** Draws a sequence that starts at boot. */
     List<Op> drawSequence() {
         List<Op> ops = new ArrayList<>();
         Machine m = Machine.boot(bounds);
@@ -48,15 +45,10 @@ final class SymmetryTestSteps {
         return ops;
     }
 
-    /**
-     * The operations that the specification allows in this state, in one list for each kind of operation. Operations
-     * that only observe the state are left out.
-     */
     private List<List<Op>> allowedByKind(Machine m) {
         Map<Integer, List<Op>> byKind = new TreeMap<>();
         for (int action = 0; action < actionTable.size(); action++) {
             Op op = actionTable.op(action);
-            // guard() returns the reason to reject the operation, or null if the operation is allowed.
             if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
                 byKind.computeIfAbsent(actionTable.kind(action), _ -> new ArrayList<>())
                         .add(op);
@@ -65,13 +57,6 @@ final class SymmetryTestSteps {
         return new ArrayList<>(byKind.values());
     }
 
-    /**
-     * Draws a step that changes the state, preferring the kinds that the run has taken least often; null if there is
-     * none.
-     *
-     * @param opsByKind the allowed operations, one list for each kind of operation
-     * @param earlier the steps of the run so far
-     */
     private @Nullable Op drawStep(List<List<Op>> opsByKind, Machine m, List<Op> earlier) {
         // The sort is stable, so kinds that were taken equally often stay in their shuffled order.
         Collections.shuffle(opsByKind, random);

@@ -10,18 +10,13 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns a <em>trace</em>, the search engine's path to a failure, into operations that can be replayed. For each step,
- * the trace holds the state after it and the number of its operation, the <em>action</em>. That is not enough for a
- * replay, because an operation has <em>variants</em>: it may run alone, with a race, or with a failing allocation.
- *
- * <p>To find the variant, an expander computes all successors of the state before the step again. It reports them to
- * this {@link Sink}, which notes the variant that leads to the recorded state.
+ * Turns the engine's trace into operations that can be replayed. The trace lacks races and failing allocations, so each
+ * state's successors are computed again, to find the variant that leads to the recorded state.
  */
 final class TraceVariantFinder implements Sink {
     private final MachineExpander expander;
     private final ShortestTrace.Step wanted;
 
-    /** The variant that leads to the state of {@link #wanted}; null until the expander reports it. */
     private @Nullable Op found;
 
     private TraceVariantFinder(MachineExpander expander, ShortestTrace.Step wanted) {
@@ -30,8 +25,7 @@ final class TraceVariantFinder implements Sink {
     }
 
     /**
-     * The operations of a trace. If no variant leads to the recorded state, the result has the plain operation for that
-     * step. A replay will then report that the failure does not repeat.
+     * If no variant fits, the step gets the plain operation. A replay then reports that the failure does not repeat.
      */
     static List<Op> stepsOf(ShortestTrace trace, MachineExpander expander) {
         List<Op> ops = new ArrayList<>();
@@ -53,7 +47,6 @@ final class TraceVariantFinder implements Sink {
         }
         long[] wantedState = wanted.state();
         if (Arrays.equals(words, from, from + length, wantedState, 0, wantedState.length)) {
-            // This is the variant that the expander is taking right now.
             found = expander.loaded.currentOp(action);
         }
     }

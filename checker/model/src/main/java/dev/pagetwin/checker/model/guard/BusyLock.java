@@ -6,13 +6,11 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Simulates another CPU that holds a lock, so that a trylock fails in the <em>design</em>, the code under test. A
- * {@link LockRace} says which trylock within one step of the test is to fail: the first, the second and so on. Only
- * trylocks of a lock that another CPU could hold are counted. The lock then stays busy until the design has waited for
- * it, or has tried it many times.
+ * Simulates another CPU that holds a lock, so that the design's nth trylock in a step fails. Only locks that another
+ * CPU could hold count. The lock stays busy until the design has waited for it, or has tried it many times.
  */
 public final class BusyLock {
-    /** Tests choose the failing trylock by its number, from 1 up to this limit. Few steps have more trylocks. */
+    /** Few steps have more trylocks. */
     public static final int MOST_TRYLOCKS = 4;
 
     /** The other CPU releases its lock after this many failed tries, so that a design may spin on a trylock. */
@@ -23,13 +21,10 @@ public final class BusyLock {
 
     private final StepListener listener;
 
-    /** Counts down with each trylock that could fail. The trylock that brings it to 0 finds its lock busy. */
     private int triesUntilRace;
 
-    /** Counts down with each trylock of the busy lock. These trylocks fail as long as it is positive. */
     private int triesUntilRelease = TRIES_UNTIL_RELEASE;
 
-    /** The lock that the other CPU holds, or null. */
     private @Nullable Object held;
 
     private BusyLock(LockRace race, StepListener listener) {
@@ -37,7 +32,6 @@ public final class BusyLock {
         this.triesUntilRace = race.number();
     }
 
-    /** Runs a step with this race, and returns its result. */
     public static long runStepWithRace(LockRace race, StepListener listener, LongSupplier step) {
         IN_STEP.set(new BusyLock(race, listener));
         try {
@@ -47,7 +41,7 @@ public final class BusyLock {
         }
     }
 
-    /** Called for each trylock of a lock that another CPU could hold. Returns whether the trylock fails. */
+    /** Called for each trylock of a lock that another CPU could hold. */
     static boolean failsTrylock(Object lock, Supplier<String> name) {
         BusyLock other = IN_STEP.get();
         if (other == null) {

@@ -5,25 +5,21 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.Objects;
 
 /**
- * Finds the real failure behind an exception that has come out of the code under test. That code is either a user's
- * <em>design</em> or pagetwin's reference implementation. The caught exception can mislead in three ways: it may only
- * wrap the real one, it may be a consequence of aborting an endless loop, or it may be pagetwin's fault.
+ * Finds the real failure behind an exception of the code under test, which may only wrap it, may come from aborting an
+ * endless loop, or may be pagetwin's fault.
  */
 public final class CaughtExceptions {
     private CaughtExceptions() {}
 
     /**
-     * Returns the failure behind something that a design's code has thrown. A catch block that handles a design's
-     * failure must call this first.
+     * A catch block that handles a design's failure must call this first.
      *
      * @throws Unsupported if the design has met a limit of pagetwin
      * @throws OutOfMemoryError unless the code under test asked for one huge allocation: pagetwin may have filled the
      *     heap
      */
     public static Throwable findRealFailure(Throwable e) {
-        // The HangDetector aborts an endless loop by making it throw. If it has done so, its reason is the real
-        // failure, even if the design has turned that into another exception. The reason is null if nothing was
-        // aborted.
+        // The reason for an abort is the real failure, even if the design has turned it into another exception.
         Throwable abortReason = HangDetector.endAbort();
         Throwable failure = Objects.requireNonNullElse(abortReason, e);
         if (failure instanceof InvocationTargetException) {
@@ -39,10 +35,7 @@ public final class CaughtExceptions {
         return failure;
     }
 
-    /**
-     * Whether the code under test has asked for one huge allocation, as opposed to pagetwin having filled the heap.
-     * That is assumed if the error comes from the code under test, and most of the heap is free afterwards.
-     */
+    /** Assumed if the error comes from the code under test, and most of the heap is free afterwards. */
     private static boolean isHugeAllocation(OutOfMemoryError error) {
         // The JVM gives a stack trace only to the first few OutOfMemoryErrors. An error without a trace is blamed on
         // the code under test if that code has earlier thrown an error with the same text.
@@ -60,8 +53,7 @@ public final class CaughtExceptions {
     }
 
     /**
-     * Throws anything unchanged, even a checked exception. Never returns; the return type only lets a caller write
-     * {@code throw rethrow(e)}.
+     * Throws even a checked exception unchanged. The return type only lets a caller write {@code throw rethrow(e)}.
      *
      * @throws E always
      */

@@ -24,7 +24,7 @@ public final class CrashRule {
         }
     }
 
-    /** The name of the rule that the design has broken by this exception. Causes count too, except a RepError. */
+    /** Causes count too, except a RepError. */
     public static String nameFor(Throwable thrown) {
         for (Throwable mark : thrown.getSuppressed()) {
             if (mark instanceof InProperty property) {
@@ -42,8 +42,7 @@ public final class CrashRule {
                 return violation.promise().property();
             }
         }
-        // A RepError means that the data structures of core mm are corrupt. Any other exception breaks the promise that
-        // the design's methods return normally.
+        // A RepError means that the data structures of core mm are corrupt.
         return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }
 }

@@ -1,15 +1,12 @@
 package dev.pagetwin.checker.model.guard;
 
 /**
- * Describes an exception of the code under test in one line, for reports and counterexample files.
- *
- * <p>Once an exception such as a {@code NullPointerException} is frequent, JIT-compiled code throws it without a
- * message. So the {@link #stableText} of such an exception is only its class name, which is the same in every run.
+ * Describes an exception in one line. JIT-compiled code throws a frequent {@code NullPointerException} and the like
+ * without a message, so their {@link #stableText} is only the class name, which is the same in every run.
  */
 public final class ExceptionText {
     private ExceptionText() {}
 
-    /** The exception's text for a counterexample file, independent of JIT state. */
     public static String stableText(Throwable e) {
         if (e instanceof LockRules.Violation violation) {
             return violation.brief();
@@ -21,8 +18,7 @@ public final class ExceptionText {
     }
 
     /**
-     * The class name with which the {@link #stableText} begins, or empty if it begins with none. A name that is not
-     * ASCII gives an empty result too, because a counterexample file cannot record it.
+     * Empty if the {@link #stableText} begins with no class name, or with a non-ASCII one, which a file cannot record.
      */
     public static String stableType(Throwable e) {
         if (e instanceof LockRules.Violation || e instanceof HangDetector.Hang) {

@@ -9,18 +9,13 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds possible deadlocks among the lock orders that {@link LockRules} has seen, as Linux's lockdep does. An
- * {@link Order} records that a task took the lock {@code next} while it held the locks {@code held}.
- *
- * <p>A deadlock needs a cycle of orders. An example is "B under A" (B was taken while A was held) together with "A
- * under B". That cycle is harmless if both tasks first take a third lock C exclusively, because only one of them can
- * then be running.
+ * Finds cycles among lock orders, such as "B under A" and "A under B", as lockdep does. A cycle is harmless if both
+ * tasks first take a third lock exclusively, because only one of them can then be running.
  */
 final class LockOrderGraph {
-    /** The distinct orders that were recorded so far. */
     private final List<Order> orders = new ArrayList<>();
 
-    /** Whether an order with the same locks is recorded. The source lines that took the locks are not compared. */
+    /** The source lines that took the locks are not compared. */
     boolean contains(List<LockAcquisition> held, LockAcquisition next) {
         return orders.stream().anyMatch(known -> hasSameLocks(known, held, next));
     }
@@ -47,10 +42,8 @@ final class LockOrderGraph {
     }
 
     /**
-     * Searches depth first for a deadlock. Each order in {@code chain} stands for one task, which waits for a lock that
-     * the next task holds. The search appends recorded orders until the last task waits for a lock of the first task.
-     *
-     * @return whether such a cycle exists; {@code chain} then holds it
+     * Each order in {@code chain} is a task that waits for a lock of the next. On success, {@code chain} holds the
+     * cycle.
      */
     private boolean extendToCycle(List<Order> chain) {
         Object wanted = chain.getLast().next().lock();
@@ -74,7 +67,7 @@ final class LockOrderGraph {
         return false;
     }
 
-    /** Whether two orders hold the same lock, at least one of them exclusively. Two tasks cannot do that at once. */
+    /** Two tasks cannot hold the same lock at once if either holds it exclusively. */
     private static boolean excludeEachOther(Order first, Order second) {
         for (LockAcquisition inFirst : first.held()) {
             LockAcquisition inSecond = second.findHeld(inFirst.lock());
@@ -85,10 +78,6 @@ final class LockOrderGraph {
         return false;
     }
 
-    /**
-     * A phrase "B under A" for each order of a cycle. B is the lock that the order waits for. A is the lock that it
-     * holds, and that the order before it in the cycle waits for.
-     */
     static List<String> describeCycle(List<Order> cycle, Function<LockAcquisition, String> describe) {
         List<String> phrases = new ArrayList<>();
         Order previous = cycle.getLast();
@@ -116,7 +105,6 @@ final class LockOrderGraph {
         orders.addAll(saved);
     }
 
-    /** Forgets each order that holds or takes a freed lock. */
     void forget(Predicate<Object> isFreed) {
         orders.removeIf(order -> isFreed.test(order.next().lock())
                 || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));

@@ -13,9 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Encodes the lock orders that {@link LockRules} has seen as 64-bit words. An {@link Order} says that one lock was
- * taken while certain others were held. An exhaustive search saves and restores the state of the <em>design</em> (the
- * code under test) as an array of words, and the orders are appended to that array:
+ * Appends the lock orders that {@link LockRules} has seen to the words in which a search saves a design's state:
  *
  * <pre>
  * the design's own words
@@ -23,25 +21,22 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * the number of the design's own words
  * </pre>
  *
- * <p>An order lists the held locks first, and the newly taken lock last. For example, "lock 7 was taken while lock 5
- * was held as a reader" becomes 2, 11, 14. The source lines that took the locks are not saved. A report gets them by
- * running the failing steps again.
+ * <p>An order lists the held locks first, and the newly taken lock last. The source lines are not saved. A report gets
+ * them by running the failing steps again.
  */
 public final class LockOrderWords {
     private LockOrderWords() {}
 
     /**
-     * Appends the orders to a design's own words. They are sorted, so it does not matter which was seen first.
+     * The orders are sorted, so it does not matter which was seen first.
      *
-     * @param ids gives a lock's id, from 0 to 2^62 - 1. {@link #load} must be able to find the lock by that id. If a
-     *     lock's id is null, all orders with that lock are left out
+     * @param ids gives a lock's id for {@link #load}, from 0 to 2^62 - 1; null leaves out all orders with that lock
      */
     public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
         Set<long[]> sorted = new TreeSet<>(Arrays::compare);
         for (Order order : rules.orders()) {
             List<LockAcquisition> locks = new ArrayList<>(order.held());
             locks.add(order.next());
-            // The first word is the number of locks.
             LongArrayList words = LongArrayList.newListWith(locks.size());
             for (LockAcquisition taken : locks) {
                 Long id = ids.apply(taken.lock());
@@ -60,17 +55,11 @@ public final class LockOrderWords {
         return out.toArray();
     }
 
-    /** The design's own words in a result of {@link #append}. */
     public static long[] withoutOrders(long[] words) {
         return Arrays.copyOf(words, (int) words[words.length - 1]);
     }
 
-    /**
-     * Loads the orders in a result of {@link #append}.
-     *
-     * @param locks gives the lock of an id
-     * @param place stands in for the source lines that took the locks, which were not saved
-     */
+    /** {@code place} stands in for the source lines that took the locks, which were not saved. */
     public static void load(long[] words, LockRules rules, LongFunction<Object> locks, Object place) {
         List<Order> orders = new ArrayList<>();
         // The last word is the length of the design's part, and so the index of the first order.

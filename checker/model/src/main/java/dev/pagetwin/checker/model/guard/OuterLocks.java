@@ -9,18 +9,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Learns which locks are only ever taken under other locks. Lock A is an <em>outer lock</em> of lock B if A has so far
- * been held whenever B was held. A task that holds A exclusively cannot find B busy, so {@link LockRules} lets its
- * trylock of B succeed.
+ * Learns outer locks: A is one of B if it has so far been held whenever B was. A task that holds A exclusively cannot
+ * find B busy.
  */
 final class OuterLocks {
-    /** The outer locks of each lock that has been taken. */
     private final Map<Object, Set<Object>> byInnerLock = new HashMap<>();
 
-    /**
-     * Notes that a lock is taken while others are held. The first time, all held locks become its outer locks. Each
-     * later time, it loses the outer locks that are not held.
-     */
     void noteAcquisition(Object lock, List<LockAcquisition> held) {
         Set<Object> heldNow = new HashSet<>();
         held.forEach(taken -> heldNow.add(taken.lock()));
@@ -45,7 +39,6 @@ final class OuterLocks {
         return outerOfInner != null && outerOfInner.contains(outer);
     }
 
-    /** Forgets the outer locks of the locks whose memory is freed. */
     void forget(Predicate<Object> isFreed) {
         byInnerLock.keySet().removeIf(isFreed);
     }

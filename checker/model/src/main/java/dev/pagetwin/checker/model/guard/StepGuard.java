@@ -4,10 +4,6 @@ import java.util.function.LongSupplier;
 
 /** Watches the locks of one instance of a design while it takes a step. */
 public interface StepGuard {
-    /**
-     * Runs a step, and returns its result.
-     *
-     * @throws LockRules.Violation if the design breaks one of the {@link LockRules}
-     */
+    /** @throws LockRules.Violation if the design breaks one of the {@link LockRules} */
     long runGuarded(LongSupplier step);
 }

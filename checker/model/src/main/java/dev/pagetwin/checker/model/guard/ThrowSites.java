@@ -12,24 +12,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the source line at which an exception was thrown, in a user's <em>design</em> (the code under test) or in
- * pagetwin's reference implementation. A report shows that line, as in {@code MyTags.java:31, in swapRestore}.
- *
- * <p>The line normally comes from the exception's stack trace. But once an exception such as a {@code
- * NullPointerException} is frequent, JIT-compiled code may throw it without a stack trace. For that case, this class
- * remembers the line of the last such exception that had one.
+ * Finds the source line at which the code under test has thrown. JIT-compiled code may throw a frequent exception
+ * without a stack trace, so this remembers the line of the last one that had a trace.
  */
 public final class ThrowSites {
     /** A line that is on the stack at least this often is taken to be part of a recursion. */
     private static final int MIN_FRAMES_OF_RECURSION = 8;
 
-    /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
-    /**
-     * Where each exception was last thrown with a stack trace. The key is its {@link ExceptionText#stableText}, which
-     * is the same with and without a stack trace.
-     */
+    /** Keyed by {@link ExceptionText#stableText}, which is the same with and without a stack trace. */
     private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
 
     private ThrowSites() {}
@@ -45,7 +37,6 @@ public final class ThrowSites {
         return inDesign != null ? inDesign : siteInImplementation(e);
     }
 
-    /** Remembers where an exception was thrown, if the JVM may later throw the same one without a stack trace. */
     static void remember(Throwable e) {
         boolean mayLoseStackTrace = ExceptionText.isThrownByJvm(e) || e instanceof OutOfMemoryError;
         ThrowSite site = mayLoseStackTrace ? find(e) : null;
@@ -61,13 +52,11 @@ public final class ThrowSites {
 
     // ---- asking who has thrown, and where
 
-    /** Describes a failure in one line, with its line in the design if it has one. */
     public static String describe(Throwable e) {
         ThrowSite site = siteInDesign(e);
         return site == null ? ExceptionText.typeAndMessage(e) : site.text();
     }
 
-    /** Whether the exception, or the real failure that it wraps, has a line of a user's design on its stack. */
     public static boolean hasSiteInDesign(Throwable e) {
         return siteInDesign(e) != null;
     }
@@ -79,7 +68,6 @@ public final class ThrowSites {
         return designFrame(origin) == null && siteInImplementation(origin) != null;
     }
 
-    /** The file and line of the design that this thread is executing. */
     public static String currentLineOfDesign() {
         StackTraceElement frame = designFrame(new Throwable());
         return frame == null ? HangDetector.UNKNOWN_HOOK : fileAndLine(frame);
@@ -87,7 +75,6 @@ public final class ThrowSites {
 
     // ---- reading the stack trace
 
-    /** The innermost line of a user's design on the exception's stack, or null if there is none. */
     private static @Nullable ThrowSite siteInDesign(Throwable e) {
         Throwable cause = e.getCause();
         // A LinkageError or a BadInput may wrap an exception of the design. The cause then has the real line.
@@ -106,8 +93,7 @@ public final class ThrowSites {
                     /* inDesign= */ true,
                     /* isEndlessLoop= */ true);
         }
-        // Some messages are clear without the exception's class name: those of lock violations, and the JVM's own, such
-        // as "Index 4 out of bounds for length 4".
+        // The messages of lock violations and the JVM's own are clear without the class name.
         boolean messageSaysAll =
                 e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
         return new ThrowSite(
@@ -117,13 +103,9 @@ public final class ThrowSites {
                 /* isEndlessLoop= */ false);
     }
 
-    /**
-     * The site of an exception that the reference implementation has thrown, or else null. The site lists several
-     * stack frames, because the innermost frame is often only a helper that was given a wrong argument.
-     */
+    /** Lists several frames, because the innermost is often only a helper that was given a wrong argument. */
     private static @Nullable ThrowSite siteInImplementation(Throwable e) {
-        // Look only at pagetwin's frames, from the innermost outwards, and stop at the first that is not in the
-        // implementation. The list is empty if another part of pagetwin has thrown.
+        // The list is empty if another part of pagetwin has thrown.
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())
                 .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
                 .takeWhile(CodeOrigin::isInImplementation)
@@ -145,7 +127,7 @@ public final class ThrowSites {
         return frame.getFileName() + ":" + frame.getLineNumber();
     }
 
-    /** The innermost stack frame in a user's design, or null. For a stack overflow, a frame of the recursion. */
+    /** For a stack overflow, a frame of the recursion. */
     private static @Nullable StackTraceElement designFrame(Throwable e) {
         List<StackTraceElement> frames =
                 Stream.of(e.getStackTrace()).filter(CodeOrigin::isInDesign).toList();

@@ -14,40 +14,26 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Detects an endless loop in pagetwin's own implementation of the kernel's code, and ends the test that has
- * run into it. A user's code, called a <em>design</em>, is instrumented so that the {@link HangDetector} can stop it.
- * The implementation is not instrumented, for speed. So it is watched from outside:
- *
- * <ol>
- *   <li>{@link #watch} runs the test on a thread of its own.
- *   <li>A {@code LiveRun} calls {@link #beginStep} before each step, and a {@code Twin} before it boots a design. A
- *       thread that has never called it is not watched.
- *   <li>Twice a second, the caller of {@link #watch} samples the stacks of those threads. If a thread has stayed in the
- *       same step and in the same method of the implementation for {@link #MAX_SECONDS}, the test is given up.
- * </ol>
- *
- * <p>The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs
- * until the process ends.
+ * Detects an endless loop in the reference implementation, which for speed is not instrumented. The caller of
+ * {@link #watch} samples the stack of each thread that has called {@link #beginStep}, twice a second. The limit is CPU
+ * time, so neither load nor a debugger matters. Java cannot stop the stuck thread: it runs until the process ends.
  */
 public final class Watchdog {
     /** The CPU time that one step may spend in one method of the implementation. */
     public static final int MAX_SECONDS = 10;
 
-    /** The start of the message for an endless loop. The method and its file follow. */
     public static final String HANG_MESSAGE_PREFIX = "does not return from ";
 
     private static final long MILLIS_PER_SAMPLE = 500;
 
-    /** The watchdog of the current thread. Threads that the test starts inherit it. */
+    /** Threads that the test starts inherit the watchdog. */
     private static final InheritableThreadLocal<@Nullable Watchdog> OF_THREAD = new InheritableThreadLocal<>();
 
-    /** The step that each thread has begun last. */
     private final Map<Thread, WatchedStep> currentSteps = new ConcurrentHashMap<>();
 
-    /** What the samples so far have shown of each thread. Only the thread that has called {@link #watch} uses this. */
+    /** Only the thread that has called {@link #watch} uses this. */
     private final Map<Thread, StableStack> stableStacks = new HashMap<>();
 
-    /** One step, which knows how to report that it hangs. */
     public interface WatchedStep {
         /**
          * Ends the test by throwing, because this step is stuck in the method {@code stuckIn}.
@@ -58,20 +44,12 @@ public final class Watchdog {
         void giveUp(StackTraceElement stuckIn);
     }
 
-    /**
-     * The part of a thread's stack that its latest samples share. If it was {@code a, b, c} and then {@code a, b, d},
-     * the stable part is {@code a, b}.
-     *
-     * @param frames the methods that were on its stack in all those samples, outermost first
-     * @param startCpuNanos the thread's CPU time at the first of those samples
-     */
+    /** The frames that a thread's latest samples share, outermost first, and its CPU time at the first of them. */
     private record StableStack(WatchedStep step, List<StackTraceElement> frames, long startCpuNanos) {}
 
     private Watchdog() {}
 
     /**
-     * Runs a test under a new watchdog, and returns its result or throws what it throws.
-     *
      * @throws RuntimeException from {@link WatchedStep#giveUp}, if a step does not return
      * @throws IllegalStateException if the caller is interrupted
      */
@@ -99,15 +77,11 @@ public final class Watchdog {
         }
     }
 
-    /** The error of a method that does not return. */
     public static Throwable errorForHangIn(StackTraceElement stuckIn) {
         return new HangDetector.Hang(HANG_MESSAGE_PREFIX + stuckIn.getMethodName() + " in " + stuckIn.getFileName());
     }
 
-    /**
-     * Notes the step that the current thread begins now. Steps are told apart by identity, so each call needs a new
-     * object.
-     */
+    /** Steps are told apart by identity, so each call needs a new object. */
     public static void beginStep(WatchedStep step) {
         Watchdog watchdog = OF_THREAD.get();
         if (watchdog != null) {
@@ -126,7 +100,6 @@ public final class Watchdog {
         List<StackTraceElement> stack = stackOutermostFirst(thread);
         StableStack stable = stableStacks.get(thread);
         if (stable == null || stable.step() != step) {
-            // The thread is in a new step. Restart its clock.
             stableStacks.put(thread, new StableStack(step, stack, cpuNanos));
             return;
         }
@@ -146,7 +119,6 @@ public final class Watchdog {
         return List.of(thread.getStackTrace()).reversed();
     }
 
-    /** The frames with which both stacks begin. Frames match if they are in the same method, even on other lines. */
     private static List<StackTraceElement> commonPrefix(List<StackTraceElement> first, List<StackTraceElement> second) {
         int depth = 0;
         while (depth < Math.min(first.size(), second.size())
@@ -157,10 +129,7 @@ public final class Watchdog {
         return first.subList(0, depth);
     }
 
-    /**
-     * The innermost frame of the implementation, in a stack that lists the outermost frame first. Null if there is
-     * none. Also null if that frame has called a design or pagetwin's checker, since the loop is then in the callee.
-     */
+    /** Null if that frame has called a design or the checker, since the loop is then in the callee. */
     private static @Nullable StackTraceElement innermostOfImplementation(List<StackTraceElement> frames) {
         StackTraceElement innermost = null;
         for (StackTraceElement frame : frames) {

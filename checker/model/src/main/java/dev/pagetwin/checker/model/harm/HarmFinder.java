@@ -18,29 +18,14 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds the harm that a wrong state of the implementation has already done to user space, such as lost tags or a leak.
- * {@link RiskFinder} looks for harm that may still follow.
- *
- * <p>The search looks at four things in turn: the invariants (rules about a state), the monitors (rules about the PTE
- * writes, TLB flushes and other hardware events of a step), the reference counts, and the memory type of each PTE.
- *
- * <p>A rule is violated at a {@link Place}, which is a list of ids, such as the process A and the address v0.
- */
+/** Finds the harm that a wrong state has already done to user space. {@link RiskFinder} looks for what may follow. */
 final class HarmFinder {
     private HarmFinder() {}
 
-    /**
-     * The first user-visible violation after a step, or null.
-     *
-     * @param after the implementation's state after the step
-     * @param implCounts the implementation's reference counts
-     * @param stores the data and tags that each process has stored during the run
-     */
     static @Nullable Harm findHarm(
             Machine before, List<HardwareEvent> events, Machine after, Accounting implCounts, StoreHistory stores) {
         for (Invariant invariant : Invariants.ALL) {
-            // harm() is the sentence for the report. Only an invariant that matters to user space has one.
+            // Only an invariant that matters to user space has a harm().
             boolean isUserVisible = !invariant.harm().isEmpty();
             Place place = isUserVisible ? firstViolation(invariant, after, implCounts) : null;
             if (place != null) {
@@ -59,28 +44,18 @@ final class HarmFinder {
         return leak != null ? leak : findWrongMemoryType(after);
     }
 
-    /** The place of the invariant's first violation, or null if the invariant holds. */
     static @Nullable Place firstViolation(Invariant invariant, Machine m, Accounting implCounts) {
         Checks checks = new Checks();
         invariant.judge(m, implCounts, checks);
         return firstViolationIn(checks);
     }
 
-    /** A rule writes the places at which it is violated into a {@link Checks}. Returns the first, or null. */
     private static @Nullable Place firstViolationIn(Checks checks) {
         List<Place> violations = checks.broken();
         return violations.isEmpty() ? null : violations.get(0);
     }
 
-    /**
-     * Finds a page, swap slot or tag storage block that leaks because its count is too high. A tag storage block is a
-     * group of frames that holds the tags of other pages.
-     *
-     * @param implCounts the implementation's counters
-     */
     private static @Nullable Harm findLeak(Machine m, Accounting implCounts) {
-        // The correct counts for this state. references() has the refcount of each page, users() the swap count of each
-        // slot, and storageUsers() the number of pages that have their tags in each block.
         Accounting expected = Accounting.of(m);
         Id page = firstCountedTooHigh(expected.references(), implCounts.references());
         if (page != null) {

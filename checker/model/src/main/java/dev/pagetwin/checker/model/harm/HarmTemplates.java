@@ -7,26 +7,21 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Fills in the sentence that an invariant or a monitor has for its violations, for {@link HarmFinder} and {@link
- * RiskFinder}.
+ * Fills in the sentence for a violation at a {@link Place}.
  *
- * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. In a template,
- * <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. So <code>the data that {0} stored at {1}
- * is lost</code> becomes "the data that A stored at v0 is lost". In a template without <code>{1}</code>,
- * <code>{0}</code> stands for all ids.
+ * <p>In a template, <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. In a template without
+ * <code>{1}</code>, <code>{0}</code> stands for all ids.
  */
 final class HarmTemplates {
-    /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */
+    /** Matches the empty string before and after each placeholder. */
     private static final Pattern AROUND_PLACEHOLDER = Pattern.compile("(?=\\{[01]})|(?<=\\{[01]})");
 
     private HarmTemplates() {}
 
-    /** Puts the place of a violation into the harm of its monitor, and adds the harm's consequence. */
     static Harm.Event fill(String property, Rationale rationale, Place place) {
         return fill(property, rationale.harmTemplate(), place).withConsequence(rationale.consequence());
     }
 
-    /** Puts the place of a violation into the template of its property. */
     static Harm.Event fill(String property, String template, Place place) {
         List<Object> parts = place.parts();
         boolean splitsPlace = template.contains("{1}") && parts.size() > 1;

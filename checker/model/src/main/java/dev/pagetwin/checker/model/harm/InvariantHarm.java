@@ -11,25 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Puts the violation of an invariant into words for the report.
- *
- * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. An invariant with a
- * visible harm has a template for its sentence, and {@link HarmTemplates} puts the ids in place of <code>{0}</code> and
- * <code>{1}</code>.
- */
+/** Puts the violation of an invariant into words for the report. */
 final class InvariantHarm {
-    /**
-     * A template that speaks of what a process has stored. It may be used only if the process has made such a store.
-     *
-     * @param kinds what the process must have stored: data, tags, or either
-     */
+    /** A template that may be used only if the process has itself stored one of these kinds. */
     private record OwnStore(String template, Set<Kind> kinds) {}
 
-    /**
-     * More specific templates, by the name of the invariant. Such a template replaces the invariant's general template
-     * if the process has itself stored the lost content, and has not just inherited it from a fork, for example.
-     */
+    /** For content that the process has itself stored, and not, for example, inherited from a fork. */
     private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
             "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
             "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
@@ -40,7 +27,6 @@ final class InvariantHarm {
                     new OwnStore(
                             "the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
 
-    /** The invariants that are violated by a wrong read, each with the kind of content that was read. */
     private static final Map<String, Kind> WRONG_READS =
             Map.of("ProgramReadsItsData", Kind.DATA, "ProgramReadsItsTags", Kind.TAGS);
 
@@ -48,7 +34,6 @@ final class InvariantHarm {
 
     private InvariantHarm() {}
 
-    /** The harm of a violated invariant. Uses a template from {@link #AFTER_OWN_STORE} if one applies. */
     static Harm describe(Invariant invariant, Place place, Machine m, StoreHistory stores) {
         String name = invariant.name();
         // Leaked tags and wrong reads have their own types of Harm, and need no template.
@@ -69,7 +54,6 @@ final class InvariantHarm {
         return HarmTemplates.fill(name, invariant.harm(), place);
     }
 
-    /** Whether a store of one of these kinds has written the content that the place should have. */
     private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, StoreHistory stores) {
         List<Object> parts = place.parts();
         if (parts.size() != 2) {
@@ -79,7 +63,6 @@ final class InvariantHarm {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
             return isMapped && stores.hasStoredPartOf(kinds, mm, va, m.stored(mm, va));
         }
-        // ghost() is the specification's record of what user space has last stored at each offset.
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
                 && stores.hasAnyoneStoredPartOf(kinds, m.file().ghost().at(offset));

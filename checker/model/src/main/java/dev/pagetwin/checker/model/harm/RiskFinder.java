@@ -16,25 +16,11 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds a <em>risk</em> in the implementation's state after a failed step: something wrong that has lost nothing yet,
- * but may lead to a loss. An example is a dirty page that is marked clean. A report names a risk if {@link HarmFinder}
- * finds no actual loss. A risk is returned as a {@link Harm} too.
- */
+/** Finds something wrong that has lost nothing yet but may, such as a dirty page that is marked clean. */
 final class RiskFinder {
     private RiskFinder() {}
 
-    /**
-     * The first risk that the failed step has left, or null.
-     *
-     * @param before the state before the failed step
-     * @param expected the specification's state after the step
-     * @param actual the implementation's state after the step
-     * @param accounting the implementation's reference counts
-     * @param stores what each process has stored during the run. This only affects the wording
-     * @param sameResult whether both sides returned the same result, or both failed. If not, their folios may differ
-     *     for a good reason, and {@link #findWrongFolio} is skipped
-     */
+    /** Without {@code sameResult}, the two sides' folios may differ for a good reason, so they are not compared. */
     static @Nullable Harm findRisk(
             Machine before,
             Machine expected,
@@ -43,7 +29,7 @@ final class RiskFinder {
             StoreHistory stores,
             boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
-            // risk() is the sentence for the report. Only an invariant whose violation is a risk has one.
+            // Only an invariant whose violation is a risk has a risk().
             Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, actual, accounting);
             if (place != null) {
                 return HarmTemplates.fill(invariant.name(), invariant.risk(), place);
@@ -59,7 +45,6 @@ final class RiskFinder {
         return risk;
     }
 
-    /** Finds a VMA or PTE whose attributes differ from those that the process has requested. */
     private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine actual) {
         for (MmId id : actual.mms().keys()) {
             for (Va va : actual.mm(id).vmas().keys()) {
@@ -100,7 +85,6 @@ final class RiskFinder {
         return pte.prot().compareTo(vma.prot()) > 0;
     }
 
-    /** Finds a page of a process that is dirty in the specification, but that the implementation treats as clean. */
     private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine actual, StoreHistory stores) {
         for (MmId id : actual.mms().keys()) {
             if (!expected.mms().has(id)) {
@@ -134,10 +118,7 @@ final class RiskFinder {
         return mustBeDirty && countsAsClean;
     }
 
-    /**
-     * The head page of the folio that holds a PTE's content: the mapped page, the page in the swap cache, or the page
-     * to which a migration entry will be remapped. Null if the content is not in memory.
-     */
+    /** The head page of the folio that holds a PTE's content, or null if that is not in memory. */
     private static @Nullable Pfn folioOf(Machine m, @Nullable Pte pte) {
         Pfn page = switch (pte) {
             case Pte.Present entry -> entry.page();
@@ -149,7 +130,6 @@ final class RiskFinder {
         return page == null || m.free(page) ? null : m.head(page);
     }
 
-    /** Whether the folio, or any PTE that maps it, is dirty. */
     private static boolean isDirty(Machine m, Pfn head) {
         if (m.folio(head).dirty()) {
             return true;
@@ -159,7 +139,6 @@ final class RiskFinder {
         return dirtyPteCount > 0;
     }
 
-    /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
     private static @Nullable Harm findWrongFolio(Machine expected, Machine actual) {
         boolean noCallInProgress = !actual.mms().any(mm -> mm.call() != null);
         for (Pfn page : expected.folios().keys()) {

@@ -20,31 +20,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays a failed run, and finds a <em>risk</em>: a {@link Harm} that has not happened yet but could follow from the
- * last step. An example is the loss of a page that is wrongly marked clean. This class itself detects only an endless
- * retry and an access that ignores its PTE. For all other risks it passes the states around the last step to {@link
- * RiskFinder}.
- *
- * <p>The replay takes each step on two <em>sides</em>, the specification and the implementation. A {@link Twin} holds
- * both sides. Its {@code machine()} and {@code result()} are the specification's state and latest result.
+ * Replays a failed run to find a risk: a {@link Harm} that could follow from the last step. It detects an endless retry
+ * and an access that ignores its PTE, and leaves the rest to {@link RiskFinder}.
  */
 public final class RiskReplay {
-    /** The result that asks for a retry. */
     private static final Result AGAIN = new Result.Failed(Errno.EAGAIN);
 
-    /** The result of an access that its PTE does not permit. */
     private static final Result FORBIDDEN_BY_PTE = new Result.Rejected(Rejection.NOT_ACCESSIBLE);
 
     private RiskReplay() {}
 
-    /**
-     * The risk that the last step leaves, or null if there is none. The two sides must agree before the last step and
-     * differ in that step, without a crash. Otherwise the result is null too.
-     *
-     * @param bounds the size of the machine
-     * @param design the implementation's code for managing tags
-     * @param compare how strictly the failed run has compared the two sides
-     */
+    /** Null unless the two sides agree before the last step, and differ in it without a crash. */
     public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = RunPastDivergence.startReplay(bounds, design, compare, ops.size());
         Twin twin = run.twin();
@@ -74,7 +60,6 @@ public final class RiskReplay {
             boolean bothFailed = implResult instanceof Result.Failed && specResult instanceof Result.Failed;
             boolean sameResult = implResult.equals(specResult) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.getLast();
-            // The accounting is the implementation's reference counts and leaked tags.
             Harm risk = RiskFinder.findRisk(
                     beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), userStores, sameResult);
             boolean ignoresPte = specResult.equals(FORBIDDEN_BY_PTE) && implResult.equals(Result.OK);
@@ -86,9 +71,7 @@ public final class RiskReplay {
         }
     }
 
-    /** Whether the implementation's current state equals one of the earlier states. */
     private static boolean isBackInEarlierState(Implementation impl, List<Machine> earlierStates) {
-        // readState(earlier) is the current state. Only the details that the implementation lacks come from "earlier".
         return earlierStates.stream()
                 .anyMatch(earlier -> impl.readState(earlier).equals(earlier));
     }

@@ -17,26 +17,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What one step of a {@link RunPastDivergence} has done to user space.
+ * What one step has done to user space. Only the specification's ghost state records what user space has stored.
  *
- * <p>To recognise a loss, one must know which data and tags user space has stored, and so expects to read. Only the
- * specification records that, in its <em>ghost state</em>.
- *
- * @param state the implementation's state after the step, with the specification's ghost state. If the step's result
- *     alone shows the harm, this is the state before the step
- * @param harm the user-visible effect of the step, or null if it has none
+ * @param state the implementation's, with that ghost state; from before the step if its result shows the harm
  */
 record StepImpact(Machine state, @Nullable Harm harm) {
     /** Calls that are taken to keep the stored values, even if they succeed when they should fail. */
     private static final Set<String> CALLS_THAT_STORE_NOTHING =
             Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age");
 
-    /**
-     * Looks for harm in the step that the implementation has just run. Returns null if that cannot be decided.
-     *
-     * @param specOutcome the specification's result of the step, and its state after it
-     * @param implResult the implementation's result of the step
-     */
+    /** Returns null if the harm cannot be decided. */
     static @Nullable StepImpact assess(
             Implementation impl, StoreHistory stores, Op op, Machine before, Outcome specOutcome, Result implResult) {
         Harm harmInResult = findHarmInResult(op, specOutcome.result(), implResult);
@@ -82,11 +72,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
                 .anyMatch(arg -> arg.name().equals("busy") && Boolean.TRUE.equals(arg.of(op)));
     }
 
-    /**
-     * Chooses the specification's state from which to take the ghost state: the one after the step, or the one before
-     * it, plus the tag of a poke that only the implementation has accepted. Returns null if it is unclear what user
-     * space has stored by now.
-     */
+    /** The state from which to take the ghost state, or null if it is unclear what user space has stored by now. */
     private static @Nullable Machine chooseGhostSource(Op op, Machine before, Outcome specOutcome, Result implResult) {
         if (implResult.equals(specOutcome.result())) {
             return specOutcome.machine();
@@ -101,10 +87,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
         return storesNothing(op, implResult) ? before : null;
     }
 
-    /**
-     * Records the poke's tag in the ghost state: the tracer was told that the poke has succeeded, so the traced process
-     * must read that tag. Returns null if the address is not in a tagged VMA.
-     */
+    /** The tracer was told that the poke has succeeded, so the tag must be read. Null outside a tagged VMA. */
     private static @Nullable Machine withPokedTag(Machine m, Ptrace.Poke poke) {
         Vma vma = m.alive(poke.mm()) ? m.mm(poke.mm()).vmas().get(poke.va()) : null;
         if (vma == null || !vma.mte()) {
@@ -124,10 +107,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
         return isReadOrKernelWork || CALLS_THAT_STORE_NOTHING.contains(callName);
     }
 
-    /**
-     * Whether a call in progress may change what a process reads at an address. An munmap removes content, a fork
-     * copies it, an mremap moves it, and an mprotect may clear tags.
-     */
+    /** An munmap removes content, a fork copies it, an mremap moves it, and an mprotect may clear tags. */
     private static boolean mayChangeContent(@Nullable Call call) {
         return call instanceof Call.Zapping
                 || call instanceof Call.Forking

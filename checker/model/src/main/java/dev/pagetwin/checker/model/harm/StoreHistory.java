@@ -20,12 +20,10 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Remembers the data and tags that each process of a run has stored itself. A report uses this to choose its words. It
- * may say "the tags that A stored at v0" only if A really did: a page can also get its content from fork, mremap, a
- * device, a debugger or another process that maps it.
+ * What each process has stored itself. A report may say "the tags that A stored" only if A really did: content can also
+ * come from fork, mremap, a device, a debugger or another process.
  */
 public final class StoreHistory {
-    /** What a store writes. */
     public enum Kind {
         DATA,
         TAGS
@@ -33,17 +31,13 @@ public final class StoreHistory {
 
     static final Set<Kind> ANY_KIND = Set.of(Kind.values());
 
-    /**
-     * Matches every value. This is recorded for a store that another CPU makes in the middle of a step. Such a store
-     * has no value of its own: it writes back whatever the page holds, just to dirty the PTE.
-     */
+    /** For a racing store, which writes back whatever the page holds, just to dirty the PTE. */
     private static final int ANY_VALUE = -1;
 
     private static final int ONE_PAGE = 1;
 
-    /** A store of one value to a range of pages. */
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
-        /** Whether this store wrote the value. A store of tag 0 does not count, since untagged memory has tag 0 too. */
+        /** A store of tag 0 does not count, since untagged memory has tag 0 too. */
         boolean wrote(int expected) {
             if (value == ANY_VALUE) {
                 return true;
@@ -58,9 +52,8 @@ public final class StoreHistory {
 
     private final List<Write> writes = new ArrayList<>();
 
-    /** Records what a step has stored. A step can store something itself, and can also carry a racing store. */
     public void add(Op step, Result result) {
-        // Another CPU may store to a page in the middle of the step. That store counts even if the step fails.
+        // A racing store counts even if the step fails.
         PteRace race = Raced.accessDuring(step);
         if (race != null && race.access() == RacingAccess.STORE) {
             writes.add(new Write(Kind.DATA, race.mm(), race.va(), ONE_PAGE, ANY_VALUE));
@@ -68,7 +61,6 @@ public final class StoreHistory {
         if (!result.equals(Result.OK)) {
             return;
         }
-        // Stg, TagRange and TagHeap each set tags within one page. The Bulk steps work on a range of pages.
         Op op = Raced.withoutRace(step);
         switch (op) {
             case Store store -> writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
@@ -84,7 +76,6 @@ public final class StoreHistory {
         }
     }
 
-    /** Whether a process has stored a value at an address. */
     public boolean hasStoredValue(Kind kind, MmId process, Va va, int value) {
         return containsValue(kind, value, write -> write.covers(process, va));
     }
@@ -93,18 +84,11 @@ public final class StoreHistory {
         return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
-    /**
-     * Whether the process has itself stored a part of the {@code expected} content at this address: its data, or at
-     * least one of its tags. Only stores of the given kinds count.
-     */
     boolean hasStoredPartOf(Set<Kind> kinds, MmId process, Va va, Content expected) {
         return containsPartOf(kinds, expected, write -> write.covers(process, va));
     }
 
-    /**
-     * Like {@link #hasStoredPartOf}, but for a page of the shared shmem file. Any process may have stored to that page
-     * at any address, so every store counts.
-     */
+    /** For a shmem page, to which any process may have stored at any address. */
     boolean hasAnyoneStoredPartOf(Set<Kind> kinds, Content expected) {
         return containsPartOf(kinds, expected, _ -> true);
     }

@@ -5,11 +5,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * Executes batches of runs on threads of this process. Each thread takes the next batch when it has finished one.
- *
- * @param count the number of threads, the caller's included
- */
+/** Executes batches on {@code count} threads of this process, the caller's included. */
 record BatchThreads(int count) implements BatchWorkers {
     /**
      * Each thread gets several batches to even out the load: a batch with a stress run takes far longer than others.

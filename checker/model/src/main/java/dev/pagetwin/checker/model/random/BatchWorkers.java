@@ -14,13 +14,11 @@ public interface BatchWorkers {
      * Returns the results in the order of the batches, at least up to the first that ends with a failure. What a batch
      * throws reaches the caller only when its result is asked for, since an earlier batch may end the search.
      *
-     * @param wanted the failures that end a batch
      * @throws UncheckedIOException if a cluster fails
      */
     List<Supplier<RunBatch.BatchResult>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule);
 
-    /** Returns workers that are {@code count} threads of this process, the caller's included. */
     static BatchWorkers threads(int count) {
         return new BatchThreads(count);
     }

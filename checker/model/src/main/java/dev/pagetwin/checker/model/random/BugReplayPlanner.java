@@ -11,17 +11,11 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 
-/**
- * Plans the runs of a {@link RunSchedule} that replay a seeded bug. A seeded bug is a known bug whose counterexample is
- * shipped with the checker. Its steps have exposed one faulty design, so they are likely to expose others.
- */
+/** Plans the replays of seeded bugs. Steps that have exposed one faulty design are likely to expose others. */
 final class BugReplayPlanner {
     private BugReplayPlanner() {}
 
-    /**
-     * Plans the replay of a seeded bug's steps. If the design uses trylocks, the steps are replayed a second time with
-     * busy locks.
-     */
+    /** If the design uses trylocks, the steps are replayed a second time with busy locks. */
     static PlannedRun plan(Design design, Compare compare, RunStart start) {
         int passes = design.triesLocks() ? 2 : 1;
         int maxSteps = passes * (start.ops.size() + RunSchedule.MAX_SHORT_STEPS);
@@ -34,7 +28,6 @@ final class BugReplayPlanner {
         });
     }
 
-    /** Frees everything but one process, and takes the steps again. In most steps, the first trylock fails. */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
         MmId survivor = run.machine().alive(first) ? first : null;
@@ -44,10 +37,7 @@ final class BugReplayPlanner {
         ops.forEach(run::takeIfEnabled);
     }
 
-    /**
-     * Leaves two kinds of step unchanged. A step that has a race already keeps that race. A step that saves tags must
-     * succeed, because the later steps would otherwise have nothing to test.
-     */
+    /** A step that saves tags must succeed, because the later steps would otherwise have nothing to test. */
     private static Op withFirstTrylockFailing(Op op) {
         return op instanceof Raced || op instanceof SavesTags ? op : new Raced(op, new LockRace(1));
     }

@@ -4,17 +4,14 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Presets;
 
-/**
- * Computes how many steps a random search takes if the user gives no budget. The number depends on the design (the
- * implementation under test). {@link RunSchedule} uses this class.
- */
+/** Computes how many steps a random search takes if the user gives no budget. */
 final class DefaultStepBudget {
     /** Arch hooks in Java get this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
     private static final long STEPS_PER_PRESET = 1_100;
 
     private static final long MIN_STEPS = 120_000;
 
-    /** The default budget for a design written in C, whose steps cost more. It covers one lap of stress runs. */
+    /** A design in C has costlier steps. This covers one lap of stress runs. */
     private static final long STEPS_FOR_C = 100_000;
 
     /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
@@ -30,9 +27,7 @@ final class DefaultStepBudget {
         return design.hasOnlyArchHooks() ? 1_000 : 6_000;
     }
 
-    /** The budget without the exhaustive runs. */
     static long stepsForRandomRuns(Design design) {
-        // stepCost() is the time of a step, relative to the reference implementation.
         boolean isWrittenInC = design.stepCost() > 1;
         if (isWrittenInC) {
             return STEPS_FOR_C;

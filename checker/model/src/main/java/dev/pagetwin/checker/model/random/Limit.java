@@ -6,24 +6,19 @@ import java.time.Duration;
 /**
  * The budget of a random search. A step limit gives reproducible results; a time limit does not.
  *
- * @param steps the maximum number of steps
  * @param deadlineNanos the {@link System#nanoTime} at which time is up, or {@link Long#MAX_VALUE} for no limit. Work
  *     that has begun, such as a round of batches, is still finished
- * @param stop the cancellation signal
  * @param pauseAt no batch begins at this run or later. Unlike a step limit, a pause cuts no run short
  */
 public record Limit(long steps, long deadlineNanos, Stop stop, long pauseAt) {
-    /** A step limit without a time limit. */
     public static Limit ofSteps(long steps) {
         return new Limit(steps, Long.MAX_VALUE, Stop.NEVER, Long.MAX_VALUE);
     }
 
-    /** A time limit starting now. */
     public static Limit ofTime(Duration time) {
         return new Limit(Long.MAX_VALUE, System.nanoTime() + time.toNanos(), Stop.NEVER, Long.MAX_VALUE);
     }
 
-    /** This limit with the given cancellation signal. */
     public Limit withStopSignal(Stop earlier) {
         return new Limit(steps, deadlineNanos, earlier, pauseAt);
     }

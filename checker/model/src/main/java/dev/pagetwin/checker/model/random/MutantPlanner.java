@@ -12,40 +12,29 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Plans the mutants of a random search. The search is a numbered series of <em>runs</em>, each a sequence of steps from
- * boot. A <em>mutant</em> is a run that randomly varies the steps of an earlier run, its <em>parent</em>. The parent
- * may itself be a mutant. Another thread or computer may have executed the parent, so a mutant first repeats the parent
- * to learn its steps.
- *
- * @param schedule gives the plan of any run by its number
- * @param testsRejections whether the mutants also try invalid steps, to test that the implementation rejects them
+ * Plans mutants: runs that randomly vary the steps of an earlier run, their parent. Another thread or computer may have
+ * executed the parent, so a mutant first repeats it to learn its steps.
  */
 record MutantPlanner(RunSchedule schedule, boolean testsRejections) {
     /** One in so many mutants may use every operation, even if its parent was restricted to a few. */
     private static final int WIDENED_ONE_IN = 2;
 
-    /** Plans the run with this number in the schedule as a mutant of a random earlier run. */
     PlannedRun plan(long number, long seed) {
-        // The mutant's steps are drawn from the seed. Its parent is drawn from ~seed, so that the two are independent.
+        // The steps are drawn from the seed and the parent from ~seed, so that the two are independent.
         RandomNumbers choices = RandomNumbers.of(~seed);
         while (true) {
-            // The first replayCount() runs only replay known bugs. Draw one of the runs after those and before this
-            // run.
+            // The first replayCount() runs only replay known bugs.
             long parentNumber = choices.nextLong(schedule.replayCount(), number);
             // Runs have consecutive seeds.
             long parentSeed = seed - (number - parentNumber);
             PlannedRun parent = schedule.planRun(parentNumber, parentSeed);
-            // Only a short run of random single steps has a ShortScript, and can be mutated. Otherwise, draw again.
+            // Only a short run of random single steps can be mutated.
             if (parent.script() instanceof ShortScript parentScript) {
                 return planMutantOf(parent, parentScript, choosePreset(parent, choices), seed);
             }
         }
     }
 
-    /**
-     * Chooses the mutant's preset: its machine size and its allowed operations. Normally that is the parent's preset. A
-     * small machine is sometimes widened: it grows slightly, and allows every operation.
-     */
     private static Preset choosePreset(PlannedRun parent, RandomNumbers choices) {
         if (choices.oneIn(WIDENED_ONE_IN) && !ModelSize.isLarge(parent.preset().bounds())) {
             return PresetVariants.widened(parent.preset());

@@ -9,12 +9,10 @@ public record PresetRow(String preset, long runs, long steps, long nanos) implem
         return new PresetRow(preset, runs + other.runs, steps + other.steps, nanos + other.nanos);
     }
 
-    /** Whether the row is that of a machine of real size. */
     public boolean isStress() {
         return preset.startsWith(StressSize.PRESET_NAME_PREFIX);
     }
 
-    /** Steps a second, or 0 if there was no time to take any. */
     public long perSecond() {
         return nanos == 0 ? 0 : Math.round(steps * 1e9 / nanos);
     }

@@ -22,17 +22,9 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The driver of random testing. Executes the runs that a {@link RunSchedule} plans, until one fails or the budget is
- * spent. A run is one sequence of steps from boot. The specification and the <em>design</em> (the implementation under
- * test) take these steps in lockstep. Each run has a <em>preset</em>: a machine size with a set of allowed operations.
- *
- * <p>The search first replays the counterexamples of the seeded (known) bugs. It then hands the
- * remaining runs to threads or cluster workers in batches. With a step limit, the outcome does not depend on the number
- * or speed of the workers: results are counted in the order of the runs, and batches run in parallel only if the step
- * budget is sure to cover them all.
- *
- * <p>The caller may pass a predicate that says which failures are <em>wanted</em>. A wanted failure ends the search.
- * Any other failure goes to a {@linkplain #setUnwantedFailureListener listener}, and the search continues.
+ * Executes the runs of a {@link RunSchedule} until a wanted failure, or the end of the budget. With a step limit, the
+ * outcome does not depend on the number or speed of the workers: results are counted in the order of the runs, and
+ * batches run in parallel only if the budget is sure to cover them all.
  */
 public final class RandomSearch {
     private static final int RUNS_PER_BATCH = 24;
@@ -40,24 +32,19 @@ public final class RandomSearch {
     private final RunSchedule schedule;
     private final BatchWorkers workers;
 
-    /** What the runs so far have exercised. It also counts their steps. */
     private final Coverage coverage = new Coverage();
 
-    /** The totals so far, as the rows of a report, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
 
     private Consumer<FailingRun> onUnwanted = _ -> {};
 
-    /** The number of runs so far, which is also the number of the next run. */
     private long runs;
 
     private int failedReplays;
 
-    /** A failing run before shrinking: its machine, its steps, and how the design diverged from the specification. */
     public record FailingRun(Preset preset, List<Op> ops, Divergence divergence) {
         /**
-         * Runs the same steps on pagetwin's own reference implementation. Returns its failure, or null if it passes.
-         * Every design reuses code of the reference. If the bug is in that code, it is best shown without the design.
+         * Every design reuses the reference's code, and a bug there is best shown without the design. Null on a pass.
          */
         public @Nullable FailingRun failureOnReference() {
             Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
@@ -65,16 +52,11 @@ public final class RandomSearch {
         }
     }
 
-    /**
-     * Creates a search of one preset, on the caller's thread.
-     *
-     * @throws BadInput if the preset does not apply to the design
-     */
+    /** @throws BadInput if the preset does not apply to the design */
     public RandomSearch(Preset preset, Design design, Compare compare) {
         this(RunSchedule.forSinglePreset(design, compare, preset), BatchWorkers.threads(1));
     }
 
-    /** Creates a search that starts at run 0. */
     public RandomSearch(RunSchedule schedule, BatchWorkers workers) {
         this.schedule = schedule;
         this.workers = workers;
@@ -109,7 +91,6 @@ public final class RandomSearch {
         return executeBatches(seed, limit, progress, wanted);
     }
 
-    /** Executes the replays that are still due, on the caller's thread. Returns the first wanted failure, or null. */
     private @Nullable FailingRun replaySeededBugs(
             long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         while (runs < schedule.replayCount() && !limit.stop().shouldStop()) {
@@ -130,14 +111,10 @@ public final class RandomSearch {
         return null;
     }
 
-    /**
-     * Hands the workers a round of several batches, then the next round, and so on. Returns the first wanted failure,
-     * or null at the limit.
-     */
     private @Nullable FailingRun executeBatches(
             long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
-        // The replays may have used up the time limit. Run one round even then, so that some random steps are tested.
+        // Run one round even if the replays have used up the time, so that some random steps are tested.
         boolean ignoresTimeLimit = limit.steps() > 0 && !limit.stop().shouldStop();
         while (runs < limit.pauseAt() && (ignoresTimeLimit || !limit.isReached(coverage.steps() - stepsBefore))) {
             ignoresTimeLimit = false;
@@ -158,11 +135,7 @@ public final class RandomSearch {
         return null;
     }
 
-    /**
-     * Returns at least one batch. Further batches are added as long as all runs together fit into the remaining steps,
-     * assuming that each run takes its maximum number of steps. So only a lone batch can reach the limit, and the
-     * batches need not share it out.
-     */
+    /** Adds batches while their worst case fits the remaining steps, so only a lone batch can reach the limit. */
     private List<RunBatch> nextBatches(long seed, long stepsLeft, long pauseAt) {
         List<RunBatch> batches = new ArrayList<>();
         long worstCaseSteps = 0;
@@ -188,22 +161,19 @@ public final class RandomSearch {
         newRows.forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
     }
 
-    /** Adds what another search has tested to the coverage and the rows. Does not change which run comes next. */
+    /** Does not change which run comes next. */
     public void addTotalsOf(RandomSearch other) {
         addCoverageAndRows(other.coverage, other.rows());
     }
 
-    /** The coverage so far. */
     public Coverage coverage() {
         return coverage;
     }
 
-    /** The runs, steps and time so far, in one row for each preset. */
     public List<PresetRow> rows() {
         return List.copyOf(rows.values());
     }
 
-    /** The number of runs so far, replays included. */
     public long runs() {
         return runs;
     }

@@ -13,24 +13,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/**
- * A starting point for the runs of a random search: a machine, and perhaps prepared steps, which a run replays or
- * combines with random ones. Many runs of a {@link RunSchedule} share one start. Thread-safe.
- */
+/** A machine, and perhaps prepared steps, from which many random runs start. Thread-safe. */
 final class RunStart {
-    /** The size of the machine, and the operations that a run may use. */
     final Preset preset;
 
     /** The first steps; none for a run that is random from boot. */
     final List<Op> ops;
 
-    /** Whether the preset lets pages be swapped out. */
     final boolean swapsOut;
 
-    /** The variants of the preset, such as with other page sizes. Each run chooses one. */
     final List<Preset> variants;
 
-    /** The generator of random steps for each variant, by the variant's index. Created on first use. */
     private final Map<Integer, Generator> generators = new ConcurrentHashMap<>();
 
     RunStart(Preset preset, List<Op> ops, List<Preset> variants) {
@@ -44,13 +37,7 @@ final class RunStart {
         }
     }
 
-    /**
-     * Makes a start from the steps that expose each seeded (known) bug. A bug is left out if the design
-     * (the implementation under test) does not support its machine.
-     *
-     * <p>A design may have its own settings for when tags are saved and zeroed, and a bug's preset is then adapted to
-     * them. The starts with an unchanged preset come first, because their failures are the easiest to understand.
-     */
+    /** The starts whose preset needs no adapting come first, because their failures are the easiest to understand. */
     static List<RunStart> ofSeededBugs(
             Design design, List<SeededBugRun> bugRuns, Function<Preset, List<Preset>> variants) {
         List<RunStart> unchanged = new ArrayList<>();

@@ -9,21 +9,11 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 
-/**
- * Plans a run of random steps from one of several starts. A {@link RunStart} is a machine, and perhaps some prepared
- * steps with which the run begins. This class chooses the start, the variant of its machine, and the CPU model.
- *
- * @param design the implementation under test
- * @param compare how strictly the specification and the design are compared after each step
- */
+/** Chooses a run's {@link RunStart}, the variant of its machine, and its CPU model. */
 record RunStartPlanner(Design design, Compare compare, CpuChooser cpuChooser) {
-    /**
-     * Plans a run from one of the starts.
-     *
-     * @param index the number of earlier runs that have used this list of starts
-     */
+    /** {@code index} is the number of earlier runs that have used this list of starts. */
     PlannedRun plan(PlannedRun.Origin origin, List<RunStart> starts, long index, long seed) {
-        // The run's steps are drawn from the seed. These choices use its complement, to be independent of them.
+        // The complement keeps these choices independent of the run's steps.
         RandomNumbers choices = RandomNumbers.of(~seed);
         RunStart start = chooseStart(starts, index, choices);
         int variant = choices.nextInt(start.variants.size());
@@ -40,10 +30,7 @@ record RunStartPlanner(Design design, Compare compare, CpuChooser cpuChooser) {
         return index % 2 == 1 ? randomStartThatSwaps(starts, random) : inRotation(starts, index / 2);
     }
 
-    /**
-     * Neighbours in the list are similar, so the rotation jumps through it to get variety early. A stride that is a
-     * large prime still reaches every start once in each rotation.
-     */
+    /** Neighbours in the list are similar, so the rotation jumps through it to get variety early. */
     private static RunStart inRotation(List<RunStart> starts, long index) {
         return starts.get((int) (index * PRIME_STRIDE % starts.size()));
     }
@@ -55,10 +42,7 @@ record RunStartPlanner(Design design, Compare compare, CpuChooser cpuChooser) {
         return random.pick(swapping.isEmpty() ? starts : swapping);
     }
 
-    /**
-     * Whether runs also try invalid steps, to test that the design rejects them. Only core mm code rejects steps, so
-     * this is pointless for a design that supplies only architecture hooks.
-     */
+    /** Only core mm rejects steps, so trying invalid ones is pointless for a design with only architecture hooks. */
     boolean testsRejections() {
         return !design.hasOnlyArchHooks();
     }

@@ -7,30 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Says in words how much of its {@link RunSchedule} a random search has executed, such as "100 of 240 seeded bugs
- * replayed". Reports print these phrases. A search has four kinds of run:
- *
- * <ul>
- *   <li>a <em>replay</em> repeats the steps that expose a seeded (known) bug;
- *   <li>a <em>stress run</em> uses a machine of realistic size. One pass through a list of these is a <em>lap</em>;
- *   <li>an <em>exhaustive run</em> tries every case of one kind, such as each allocation that can fail;
- *   <li>a <em>short run</em> uses a small machine. Some short runs are <em>sweeps</em>, which begin with a folio whose
- *       PTEs are not dirty (a "clean folio"), and try a racing hardware access at each PTE write.
- * </ul>
- *
- * <p>A user may restrict the search by naming <em>presets</em>, which are machine sizes with their allowed operations.
- * The search then has no stress runs, exhaustive runs or sweeps.
- */
+/** Says how much of its {@link RunSchedule} a search has executed, such as "100 of 240 seeded bugs replayed". */
 public final class ScheduleProgress {
-    /**
-     * The sweeps get at least 2 in 5 short runs until they are all done: see the shares of the other kinds in
-     * {@link RunSchedule} and {@link ShortRunPlanner}. This rounds that down to 1 in 3. So 10 sweeps are sure to be
-     * done after 30 short runs.
-     */
+    /** The sweeps get at least 2 in 5 short runs until they are all done. This rounds that down to 1 in 3. */
     private static final long MAX_SHORT_RUNS_PER_SWEEP = 3;
 
-    /** A number of runs for each kind of run. */
     record RunCounts(long replays, long stressRuns, long exhaustiveRuns, long shortRuns) {}
 
     private final RunCounts executed;
@@ -55,7 +36,6 @@ public final class ScheduleProgress {
         this.plannedSweeps = plannedSweeps;
     }
 
-    /** Says how many seeded bugs the search has replayed. */
     public String describeReplays() {
         if (plannedReplays == 0) {
             return "no seeded bug replayed";
@@ -63,7 +43,6 @@ public final class ScheduleProgress {
         return executed.replays() + " of " + Phrases.count(plannedReplays, "seeded bug") + " replayed";
     }
 
-    /** Says which machines of realistic size the search has tested. */
     public String describeStressRuns() {
         if (!hasStressRuns()) {
             return "none, since presets were named";
@@ -76,7 +55,6 @@ public final class ScheduleProgress {
                 + StressSize.describe(stressLaps.sizesOfLap(0));
     }
 
-    /** Says which cases the search has tested exhaustively. */
     public String describeExhaustiveRuns() {
         if (!hasFinishedExhaustiveRunsAndSweeps()) {
             return "only a part of the exhaustive runs, since the search was short";
@@ -95,7 +73,6 @@ public final class ScheduleProgress {
         return String.join("; ", parts);
     }
 
-    /** Says what a default search would have tested and this search has not, and why. Empty if there is nothing. */
     public List<String> describeOmissions() {
         if (!hasStressRuns()) {
             return List.of("other presets and real sizes, since presets were named");

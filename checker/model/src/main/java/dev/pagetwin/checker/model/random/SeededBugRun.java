@@ -14,12 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/**
- * The steps of a counterexample, with the preset in which they run. The steps lead to a state in which some design once
- * went wrong, so the random search replays them and explores the states around them.
- */
+/** A counterexample's steps. Some design once went wrong there, so the search explores the states around them. */
 public record SeededBugRun(Preset preset, List<Op> ops) {
-    /** Takes the steps and bounds of a counterexample. If its preset is unknown, every operation is allowed. */
+    /** If the counterexample's preset is unknown, every operation is allowed. */
     public static SeededBugRun fromCounterexample(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null

@@ -16,49 +16,28 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Plans the short runs of a random search. (Runs that vary an earlier run are not planned here.) A short run tests a
- * <em>design</em> (the implementation under test) on a small machine. Thread-safe. There are four kinds:
- *
- * <ul>
- *   <li>An {@link ActivityRun} does random whole activities, such as a swap-out or a migration.
- *   <li>A <em>fresh</em> run takes random steps from boot.
- *   <li>A <em>continued</em> run combines prepared steps with random ones. The prepared steps either expose a seeded
- *       (known) bug, or build a {@link PartialFolio}: a large folio that lacks one page.
- *   <li>A <em>sweep</em> is a {@link CleanFolioRun}. It makes fixed system calls, and tries a racing hardware access at
- *       each PTE write. The sweeps take the places of the first continued runs.
- * </ul>
- *
- * <p>The kinds take turns. Each takes its share of the runs, and leaves the rest to the next kind. With A for an
- * activity run, F for a fresh run and C for a continued run or a sweep, the order is:
- *
- * <pre>
- * kind of the run          F C C F A C C F C A
- * index among all runs     0 1 2 3 4 5 6 7 8 9
- * index among F and C      0 1 2 3   4 5 6 7
- * index among C              0 1     2 3   4
- * </pre>
+ * Plans the short runs other than mutants. They take turns: {@link ActivityRun}s, fresh runs from boot, and continued
+ * runs, which add random steps to a seeded bug's or a {@link PartialFolio}'s. The sweeps ({@link CleanFolioRun}) take
+ * the places of the first continued runs. Thread-safe.
  */
 final class ShortRunPlanner {
-    /** The activity runs, among all runs of this planner. */
     private static final EveryNth ACTIVITY_RUNS = EveryNth.lastOfEvery(5);
 
-    /** The fresh runs, among those that are not activity runs. The rest are continued runs or sweeps. */
+    /** Among the runs that are not activity runs. */
     private static final EveryNth FRESH_RUNS = EveryNth.firstOfEvery(3);
 
-    /** The continued runs that begin with a partial folio. The rest begin with the steps of a seeded bug. */
+    /** Among the continued runs. The rest begin with the steps of a seeded bug. */
     private static final EveryNth PARTIAL_FOLIO_RUNS = EveryNth.lastOfEvery(8);
 
-    /** The step limit of an {@link ActivityRun}. It is a generous safety limit, as each activity takes many steps. */
+    /** A generous safety limit, as each activity takes many steps. */
     private static final int MAX_ACTIVITY_RUN_STEPS = 2 * MAX_SHORT_STEPS;
 
     private final Design design;
     private final Compare compare;
     private final RunStartPlanner startPlanner;
 
-    /** The machines of the fresh runs: one for each {@link Preset} that applies to the design. */
     private final List<RunStart> freshStarts;
 
-    /** The machine and the prepared steps of each seeded bug that has a small machine. */
     private final List<RunStart> bugStarts;
 
     private final List<RunStart> partialFolioStarts;
@@ -69,19 +48,9 @@ final class ShortRunPlanner {
     /** Empty unless the design has its own page table code. */
     private final List<CleanFolioRun> sweeps;
 
-    /**
-     * The presets of the {@link ActivityRun}s. Empty for a design that changes core mm code, because random single
-     * steps test such a design better.
-     */
+    /** Empty for a design that changes core mm, because random single steps test that better. */
     private final List<Preset> activityRunPresets;
 
-    /**
-     * Collects what each kind of run needs.
-     *
-     * @param allBugStarts one start for each seeded bug that applies to the design, also those on large machines
-     * @param variants gives the variations of a preset, such as other page sizes
-     * @param isFullSearch whether there are runs of all four kinds, or only fresh runs
-     */
     ShortRunPlanner(
             RunStartPlanner startPlanner,
             List<RunStart> freshStarts,
@@ -97,7 +66,6 @@ final class ShortRunPlanner {
         this.hasContinuedRuns = !bugStarts.isEmpty();
         boolean hasSweeps = needsSweeps(design, compare) && hasContinuedRuns;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
-        // hasOnlyArchHooks(): the design supplies the architecture's callbacks, and leaves core mm code as it is.
         this.activityRunPresets = isFullSearch && design.hasOnlyArchHooks() ? ActivityRun.presets(design) : List.of();
     }
 
@@ -126,7 +94,6 @@ final class ShortRunPlanner {
         return design.cpus().size() > 1;
     }
 
-    /** The presets of the fresh runs. */
     List<Preset> presets() {
         return freshStarts.stream().map(start -> start.preset).toList();
     }
@@ -135,7 +102,6 @@ final class ShortRunPlanner {
         return sweeps.size();
     }
 
-    /** Plans a run of any of the four kinds. */
     PlannedRun plan(long indexAmongAll, long seed) {
         if (activityRunPresets.isEmpty()) {
             return planWithoutActivityRuns(indexAmongAll, seed);
@@ -146,7 +112,6 @@ final class ShortRunPlanner {
         return planWithoutActivityRuns(ACTIVITY_RUNS.othersBefore(indexAmongAll), seed);
     }
 
-    /** Plans a fresh run, a continued run or a sweep. */
     PlannedRun planWithoutActivityRuns(long indexAmongFreshAndContinued, long seed) {
         if (!hasContinuedRuns) {
             return planFreshRun(indexAmongFreshAndContinued, seed);
@@ -174,7 +139,7 @@ final class ShortRunPlanner {
 
     private PlannedRun planActivityRun(long index, long seed) {
         Preset preset = activityRunPresets.get((int) (index % activityRunPresets.size()));
-        // Activity runs have no origin of their own. Like fresh runs, they generate new steps from boot.
+        // Like fresh runs, activity runs generate new steps from boot.
         return new PlannedRun(
                 PlannedRun.Origin.FRESH,
                 design,

@@ -14,10 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class ShorterFailure {
     private ShorterFailure() {}
 
-    /**
-     * The shortest wanted failure of fewer than {@code steps} steps that is found within the limit, or null. Each run
-     * is cut off below the shortest failure so far, so later runs cost less.
-     */
+    /** Each run is cut off below the shortest failure so far, so later runs cost less. Null if none is found. */
     public static RandomSearch.@Nullable FailingRun search(
             RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.FailingRun> wanted, Limit limit) {
         RandomSearch.FailingRun shortest = null;

@@ -7,12 +7,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tells a {@link RunSchedule} which runs of a random search are stress runs, and which machine each gets. A stress run
- * is a long run on a machine of realistic size. Most other runs are short, and use small machines.
- *
- * <p>A <em>lap</em> has its own list of large machines, which suit the <em>design</em> (the implementation under test).
- * The stress runs of the first lap come early and close together, so that even a short search tests every size.
- * Thread-safe.
+ * Says which runs are stress runs, and on which machine. A lap is one pass through a list of large machines. The first
+ * lap comes early, so that even a short search tests every size. Thread-safe.
  */
 final class StressLaps {
     /** The stress runs of the first lap are spread evenly among this many runs of the search. */
@@ -21,16 +17,14 @@ final class StressLaps {
     /** The bugs of a design that changes core mm are mostly races, which short runs find best. */
     private static final int SPAN_OF_FIRST_LAP_OF_CORE_MM = 3_700;
 
-    /** After the first lap, one in so many runs is a stress run. Each costs as much as dozens of short runs. */
+    /** Each stress run costs as much as dozens of short runs. */
     private static final int RUNS_PER_LATER_STRESS_RUN = 600;
 
     private final Design design;
     private final int runsPerLap;
 
-    /** The machines of each lap, computed on first use. */
     private final Map<Long, List<StressSize>> laps = new ConcurrentHashMap<>();
 
-    /** @param isEnabled whether the search has stress runs at all */
     StressLaps(Design design, boolean isEnabled) {
         this.design = design;
         this.runsPerLap = isEnabled ? sizesFor(design, /* lap= */ 0).size() : 0;
@@ -41,10 +35,7 @@ final class StressLaps {
         return runsPerLap;
     }
 
-    /**
-     * How many of the first {@code runs} runs are stress runs. A search begins by replaying known bugs, and those
-     * replays are not counted in {@code runs}.
-     */
+    /** {@code runs} counts no replays. */
     long stressRunsAmongFirst(long runs) {
         if (runsPerLap == 0) {
             return 0;
@@ -56,7 +47,6 @@ final class StressLaps {
         return runsPerLap + (runs - firstLapEnd) / RUNS_PER_LATER_STRESS_RUN;
     }
 
-    /** The machine of the stress run with this index, from 0. */
     StressSize sizeOfRun(long index) {
         List<StressSize> sizes = sizesOfLap(index / runsPerLap);
         long indexInLap = index % runsPerLap;
@@ -64,15 +54,11 @@ final class StressLaps {
         return sizes.get((int) (indexInLap % sizes.size()));
     }
 
-    /** The machines of the lap with this number, from 0. */
     List<StressSize> sizesOfLap(long number) {
         return laps.computeIfAbsent(number, lap -> sizesFor(design, lap));
     }
 
-    /**
-     * The machines of a lap that the design supports, which are those without a skip reason. A design that only stores
-     * the tags of swapped-out pages gets only the machines whose stress run fills swap.
-     */
+    /** A design that only stores the tags of swapped-out pages gets only the machines whose run fills swap. */
     private static List<StressSize> sizesFor(Design design, long lap) {
         return StressSize.ofLap(lap).stream()
                 .filter(size -> design.skipReason(size.preset().bounds()) == null)

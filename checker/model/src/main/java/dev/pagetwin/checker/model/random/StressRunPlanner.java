@@ -8,21 +8,12 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 
-/**
- * Plans the {@link StressRun}s of a random search, which are long runs on machines of realistic size. They come in
- * <em>laps</em>. Each lap is one pass through its own list of machines.
- *
- * @param design the implementation under test
- * @param compare how strictly the design is compared with the specification
- */
 record StressRunPlanner(Design design, Compare compare, StressLaps laps, CpuChooser cpuChooser) {
-    /** Plans the stress run that follows {@code index} other stress runs. */
     PlannedRun plan(long index, long seed) {
         StressSize size = laps.sizeOfRun(index);
         // The first lap keeps each preset's own CPU model, which is the strictest.
         boolean isFirstLap = index < laps.runsPerLap();
         Preset preset = isFirstLap ? size.preset() : onRandomCpu(size.preset(), seed);
-        // The run uses the design's own settings for when tags are saved and zeroed.
         Preset fittedToDesign = DesignPresets.withProfileOfDesign(preset, design);
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,

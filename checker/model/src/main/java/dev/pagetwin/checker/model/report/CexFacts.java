@@ -17,22 +17,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Supplies the pieces that the text report and the HTML page of a counterexample have in common: the fields that
- * differ, the broken properties, and a description of the machine. A counterexample ({@code cex}) is a stored failing
- * run, and its {@link Divergence} describes the failure.
- *
- * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the events in a step, such as
- * PTE writes and TLB flushes. {@link Monitors} has the code that checks the hardware rules.
- */
+/** What the text report and the HTML page of a counterexample have in common. */
 public final class CexFacts {
     private CexFacts() {}
 
-    /**
-     * The differences between specification and implementation that a report lists below the steps. Two kinds are left
-     * out, because the report shows them elsewhere. A wrong result is in the step's own line. An exception with a known
-     * source line is in the report's first sentence.
-     */
+    /** Leaves out a wrong result and an exception with a known line, because the report shows them elsewhere. */
     public static List<Difference> differencesToList(Divergence divergence) {
         // If the step has thrown, the exception is the first difference.
         boolean hasKnownThrowSite = divergence.throwSite() != null;
@@ -99,7 +88,7 @@ public final class CexFacts {
         return new Difference(difference.place().printedAs(path), spec, impl, difference.discrepancy());
     }
 
-    /** Maps the name of each broken property to the sentence that states it. A design's own properties are left out. */
+    /** The sentence that states each broken property, except a design's own. */
     public static Map<String, String> statementsOfBrokenProperties(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
@@ -108,7 +97,6 @@ public final class CexFacts {
         return sentences;
     }
 
-    /** Maps the name of each broken hardware rule to an explanation: what can go wrong, and where the rule is from. */
     public static Map<String, List<String>> explanationsOfBrokenRules(Counterexample cex) {
         Map<String, List<String>> explanations = new LinkedHashMap<>();
         cex.divergence().broken().forEach(name -> explanations.put(name, HardwareRules.explain(name)));
@@ -117,17 +105,11 @@ public final class CexFacts {
         return explanations;
     }
 
-    /**
-     * The names and values of the fields at the end of a report: the design (the implementation under test), the
-     * machine, what was compared, the length of the run, and how the failure was found.
-     */
     public static Map<String, String> footerFields(Counterexample cex) {
         String bug = cex.bug();
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
         fields.putAll(machineFields(cex.preset(), cex.bounds()));
-        // "Promises" is the reports' word for the rules that every design must keep, whatever choices it makes.
-        // "Progress" means no deadlock and no leak.
         fields.put(
                 "compared",
                 switch (cex.compare()) {
@@ -136,20 +118,14 @@ public final class CexFacts {
                     case STATE -> "everything: results, states, properties, representation";
                     case RESULTS -> "return values only";
                 });
-        // For example "4 steps, shortest possible".
         fields.put("length", cex.minimal().text());
         fields.put("source", cex.source());
         return fields;
     }
 
-    /**
-     * The fields of {@link #footerFields} that describe the machine: its size, and its profile, which holds settings
-     * such as the kind of swap device.
-     */
     public static Map<String, String> machineFields(String preset, Bounds bounds) {
         Map<String, String> fields = new LinkedHashMap<>();
         String devices = bounds.devices() == 1 ? "" : " in " + bounds.devices() + " swap devices";
-        // cont() is the number of PTEs in a contpte block, and 0 without contpte.
         String contpte = bounds.cont() == 0 ? "" : ", contpte blocks of " + bounds.cont() + " PTEs";
         String sizes = String.join(
                 ", ",
@@ -165,7 +141,6 @@ public final class CexFacts {
     }
 
     private static String describeSharedFile(Bounds bounds) {
-        // offsets() is the length of the shmem file in pages, and 0 without shmem.
         return bounds.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(bounds.offsets(), "page");
     }
 

@@ -10,19 +10,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A counterexample (a stored failing run) as JSON. The components of this record and of its nested records become the
- * JSON keys. They mirror the fields of a {@code .cex} file; see {@link Counterexample}.
- *
- * @param design the implementation that has failed
- * @param bug the id of the bug that was deliberately planted in that implementation, or null
- * @param preset the name of the machine's configuration
- * @param compare how strictly the implementation was compared with the specification
- * @param verdict the kind of failure, such as {@code diverges}
- * @param minimal the number of steps, and what is known about shorter failing runs
- * @param source the search that found the failure
- * @param divergence the failure at the last step
- * @param harm the effect that a program would see, or null if none is known
- * @param why the root cause in one sentence, or empty
+ * A {@link Counterexample} as JSON. The components of these records become the keys, and mirror a {@code .cex} file.
  */
 public record CexJson(
         String id,
@@ -58,14 +46,7 @@ public record CexJson(
                 cex.why());
     }
 
-    /**
-     * The effect of the failure that a program would see, such as a lost tag.
-     *
-     * @param step the number of the step after which the effect shows
-     * @param property the rule that the effect breaks
-     * @param words a description of the effect
-     * @param steps any further steps, after the failing step, that are needed to show the effect
-     */
+    /** The harm, which shows after {@code step}. {@code steps} are the further steps after the failing one. */
     record HarmJson(int step, String property, String words, List<StepJson> steps) {
         static HarmJson of(Counterexample cex, Counterexample.Impact impact) {
             return new HarmJson(
@@ -82,14 +63,12 @@ public record CexJson(
         }
     }
 
-    /** A field of the state, given by its path, with its values in the specification and in the implementation. */
     record DifferenceJson(String path, String spec, String impl) {
         static DifferenceJson of(Difference difference) {
             return new DifferenceJson(difference.path(), difference.spec(), difference.impl());
         }
     }
 
-    /** The failure: its kind, its step, the properties that it breaks, and the fields that differ. */
     record DivergenceJson(
             @SerializedName("class") String failure, int step, List<String> breaks, List<DifferenceJson> differences) {
         static DivergenceJson of(Divergence divergence) {

@@ -8,27 +8,21 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** Names and writes counterexample files. */
 public final class CexOutput {
     private CexOutput() {}
 
-    /** The file for a counterexample: its id, with a number if that name is taken. */
     public static Path fileIn(Path directory, Counterexample cex) {
         return Output.freeName(directory.resolve(cex.id() + Counterexamples.EXTENSION), Counterexamples.print(cex));
     }
 
-    /** The usual name for the result of {@code shrink}: that of the input, with "-shrunk" if it is beside it. */
+    /** The input's name, with "-shrunk" if the result is beside it. */
     public static String nameOfShrunk(Path input, Path directory) {
         String name = String.valueOf(input.getFileName());
         String suffix = Inputs.isSameFile(directory.resolve(name), input) ? "-shrunk" : "";
         return name.replaceFirst("(?<=.)\\.[^.]*$", "") + suffix + Counterexamples.EXTENSION;
     }
 
-    /**
-     * Writes the canonical text, by the rule of {@link Output#writeOwn}.
-     *
-     * @throws BadInput if the file cannot be written, or would be too long to be read back
-     */
+    /** @throws BadInput if the file cannot be written, or would be too long to be read back */
     public static void write(Path file, Counterexample cex) {
         String text = Counterexamples.print(cex);
         int bytes = text.getBytes(StandardCharsets.UTF_8).length;

@@ -11,28 +11,10 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Formats a counterexample ({@code cex}), which is a stored failing run, for the terminal. Lines have at most
- * {@value Wrap#WIDTH} characters. The output of {@code pagetwin show} has, in this order:
- *
- * <ol>
- *   <li>one sentence that says what has failed ({@link FailureSentence}), and the counterexample's title and
- *       description;
- *   <li>the steps ({@link StepsText}), the invariants and rules that the last step breaks, and the fields in which the
- *       implementation then differs from the specification;
- *   <li>the changes of each page, PTE, swap slot and so on, step by step ({@link ObjectTimelines});
- *   <li>for each broken hardware rule (a rule about events such as PTE writes and TLB flushes), why it matters;
- *   <li>the name of the implementation, and the size of the machine.
- * </ol>
- *
- * <p>The counterexample is replayed for the report, and a {@link RecordedRun} holds the states of that replay. A
- * {@link Divergence} describes a failure. {@link CexFacts} supplies the pieces that the HTML page shows too.
- */
+/** Formats a counterexample for the terminal, in lines of at most {@code Wrap.WIDTH} characters. */
 public final class CexText {
-    /** A report lists this many differences, and counts the others. */
     private static final int DIFFERENCES_SHOWN = 6;
 
-    /** The width of the column of names, such as "design" and "machine", at the end of the output. */
     private static final int FIELD_NAME_WIDTH = 10;
 
     private final Counterexample cex;
@@ -44,7 +26,6 @@ public final class CexText {
         this.colours = colours;
     }
 
-    /** The whole of a counterexample: its description, the failure, the steps, the state changes and the machine. */
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
         CexText text = new CexText(cex, colours);
         text.addInErrorColour(FailureSentence.of(cex));
@@ -56,7 +37,6 @@ public final class CexText {
         text.lines.add("");
         text.addStepsAndFailure(recording);
         text.addReplayWarning(recording.divergence());
-        // why() is the root cause, if the counterexample's file gives one.
         if (!cex.why().isEmpty()) {
             text.lines.addAll(Wrap.words("why: ", cex.why()));
         }
@@ -71,10 +51,7 @@ public final class CexText {
         return text.lines;
     }
 
-    /**
-     * The steps of a failure, and what is wrong after the last step. The caller prints the {@link FailureSentence}
-     * first.
-     */
+    /** The caller prints the {@link FailureSentence} first. */
     public static List<String> steps(Counterexample cex, RecordedRun recording) {
         CexText text = new CexText(cex, Colours.PLAIN);
         text.addStepsAndFailure(recording);
@@ -88,7 +65,6 @@ public final class CexText {
         addDifferences(cex.divergence());
     }
 
-    /** States the first broken property (invariant or hardware rule) in full, and only names the others. */
     private void addBrokenProperties(Divergence divergence) {
         String step = "step " + divergence.step();
         Map<String, String> sentences = CexFacts.statementsOfBrokenProperties(cex);
@@ -116,10 +92,7 @@ public final class CexText {
         }
     }
 
-    /**
-     * Formats a difference as one line: its path in the state, the implementation's value, and the specification's
-     * value. An entry that only explains another difference has no expected value.
-     */
+    /** An entry that only explains another difference has no expected value. */
     private static String describe(Difference difference) {
         if (difference.isContext()) {
             return difference.path() + ": " + difference.impl();
@@ -127,18 +100,12 @@ public final class CexText {
         return difference.path() + ": found " + difference.impl() + ", expected " + difference.spec();
     }
 
-    /** Wraps a text, and indents all its lines but the first. */
     private static List<String> wrapWithHangingIndent(String text) {
         List<String> wrapped = new ArrayList<>(Wrap.words("  ", text));
         wrapped.set(0, wrapped.get(0).strip());
         return wrapped;
     }
 
-    /**
-     * Adds a warning if the replay has not reproduced the failure that the counterexample records.
-     *
-     * @param replayed the replay's failure, or null if the replay has passed
-     */
     private void addReplayWarning(@Nullable Divergence replayed) {
         Divergence recorded = cex.divergence();
         if (replayed == null || !failsAlike(replayed, recorded)) {
@@ -161,7 +128,6 @@ public final class CexText {
         Wrap.words("", text).forEach(line -> lines.add(colours.strong(line)));
     }
 
-    /** Whether two failures are at the same step, and of the same kind, such as a crash. */
     private static boolean failsAlike(Divergence replayed, Divergence recorded) {
         return replayed.step() == recorded.step() && replayed.failure() == recorded.failure();
     }
@@ -170,7 +136,6 @@ public final class CexText {
         lines.addAll(Wrap.words(pad(name, FIELD_NAME_WIDTH), value));
     }
 
-    /** Appends spaces up to this width. */
     static String pad(String text, int width) {
         return text + " ".repeat(Math.max(0, width - text.length()));
     }

@@ -14,19 +14,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The output of {@code check --json}: a {@link CheckReport}, rearranged for JSON. The components of this record and of
- * its nested records become the JSON keys.
+ * The output of {@code check --json}. The components of these records become the keys.
  *
  * @param because the verdict and its reason, without regard to any baseline
- * @param design the name of the implementation that was checked
- * @param limit how long the check was allowed to run, in words
  * @param inventory a line for each part of the check, which says what that part has covered
- * @param properties the invariants and other rules that were checked
  * @param blocks for each kind of change to a contpte block, such as folding, how often it occurred
  * @param races for each activity that spans several steps, such as writeback, how often each operation ran during it
- * @param counterexamples the results of replaying the stored failing runs, with which a check begins
  * @param neverReached the operations and properties that the check should have reached and did not
- * @param divergence the failure of the random tests or the test suite, or null
  * @param timing the measured times, which are the only part that varies between two runs with the same seed and steps
  */
 public record CheckJson(
@@ -81,7 +75,6 @@ public record CheckJson(
 
     private static Map<String, Map<String, Long>> races(RaceCoverage races) {
         Map<String, Map<String, Long>> rows = new LinkedHashMap<>();
-        // InFlight.ALL lists the activities, and Ops.KINDS the operations. The counts use the indexes of these lists.
         for (int activity = 0; activity < InFlight.ALL.size(); activity++) {
             Map<String, Long> row = new LinkedHashMap<>();
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
@@ -92,20 +85,13 @@ public record CheckJson(
         return rows;
     }
 
-    /** The random tests in one preset, which is a machine size with a set of enabled operations. */
     record PresetJson(String name, long steps, long runs) {
         static PresetJson of(PresetRow row) {
             return new PresetJson(row.preset(), row.steps(), row.runs());
         }
     }
 
-    /**
-     * How often an operation had each outcome.
-     *
-     * @param taken how often it succeeded
-     * @param failed how often it returned an error
-     * @param rejected for each reason, how often the specification did not allow the operation
-     */
+    /** How often an operation succeeded, returned an error, and was rejected for each reason. */
     record OperationJson(String name, long taken, long failed, Map<String, Long> rejected) {
         static OperationJson of(OpKind kind, Coverage.Counts counts) {
             Map<String, Long> rejected = new LinkedHashMap<>();
@@ -117,15 +103,12 @@ public record CheckJson(
     /** How often a property's precondition held. Only then was the property tested. */
     record PropertyJson(String name, long preconditionMet) {}
 
-    /** The failure: the keys of its counterexample, and the name of the file that holds the counterexample. */
     record DivergedJson(
             @Json.Inline CexJson counterexample, @Nullable String file) {}
 
     record PresetTiming(double seconds, long stepsPerSecond) {}
 
     /**
-     * The results of replaying the stored counterexample files.
-     *
      * @param held the number of files that gave the expected result
      * @param findings a line for each of the other files, except for the replays that the random search has run
      * @param bugsCaught for each deliberately planted bug, whether a file has reproduced it

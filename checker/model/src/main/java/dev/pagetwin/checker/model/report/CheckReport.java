@@ -25,26 +25,10 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin check}. That command replays counterexamples, pagetwin's own or the user's,
- * and then runs random tests. This record derives the verdict. {@link CheckText} and {@link CheckJson} format it.
+ * The outcome of {@code check}, and its verdict. A check without a failure passes only if it has no gaps: things that
+ * it should have covered and did not, such as an operation that never ran.
  *
- * <p>The check tests either the reference implementation, or another that the user has chosen (a <em>design</em>).
- * With a chosen design, each replay must pass. Otherwise a file that names a seeded (deliberately planted) bug must
- * reproduce it, and any other file must pass.
- *
- * <p>A check without a failure passes only if it has no <em>gaps</em>: things that it should have covered and did not,
- * such as an operation that never ran.
- *
- * @param design the name of the implementation that was checked
- * @param budgetText how long the check was allowed to run, in words
- * @param replayed the results of the replayed counterexamples
- * @param stressRunsText a line about the stress runs, which are long runs on machines of realistic size
- * @param exhaustedCasesText a line about the cases that were tested exhaustively
- * @param suiteText a line about the reference implementation's own test suite; null if the suite did not run
- * @param core the exhaustive searches of the cores, which are small specifications of one subsystem each
- * @param presets the numbers of steps and runs in each preset (a machine size with a set of enabled operations)
- * @param failure the failure that has ended the random tests or the test suite, or null
- * @param nanos the elapsed time
+ * @param suiteText null if the suite did not run
  * @param untested further gaps, such as changed lines of a patch that never ran
  */
 public record CheckReport(
@@ -63,20 +47,17 @@ public record CheckReport(
         long nanos,
         boolean interrupted,
         List<String> untested) {
-    /** The maximum number of names in a message. */
     private static final int MAX_NAMES_IN_MESSAGE = 8;
 
-    /** A failure of the random tests or the test suite. {@code file} holds the shrunk counterexample. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
     // ---- the verdict
 
-    /** The verdict, without regard to any baseline (the user's list of known failures). */
+    /** The verdict, without regard to any baseline. */
     public Verdict verdict() {
         return ModelVerdicts.judge(decidingEvidence()).verdict();
     }
 
-    /** The reason for the verdict. */
     public String conclusion() {
         if (verdict() != Verdict.PASS) {
             return decidingEvidence().message();
@@ -84,17 +65,15 @@ public record CheckReport(
         return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
     }
 
-    /** The last line of the report: the verdict and its reason. */
     public VerdictLine verdictLine() {
         return new VerdictLine(verdict(), conclusion());
     }
 
-    /** The {@link #verdictLine} as text. */
     public String verdictSentence() {
         return verdictLine().text();
     }
 
-    /** The worst that the check has found. If that is an empty list of gaps, the check has passed. */
+    /** The worst finding. If that is an empty list of gaps, the check has passed. */
     private ModelEvidence decidingEvidence() {
         if (failure != null || hasUnexpectedReplays()) {
             return new Diverged(design, describeFailures());
@@ -117,7 +96,6 @@ public record CheckReport(
         return hasUnexpectedReplays() && coverage.steps() == 0;
     }
 
-    /** Whether the check tests a design that the user has chosen, and not the reference implementation. */
     private boolean checksChosenDesign() {
         return replayed.ranOnChosenDesign();
     }
@@ -160,7 +138,6 @@ public record CheckReport(
 
     // ---- gaps
 
-    /** The gaps, each as a reason why the check cannot pass. There may be none. */
     private Gaps gaps() {
         if (interrupted) {
             return new Gaps(
@@ -181,8 +158,7 @@ public record CheckReport(
     }
 
     /**
-     * Lists the operations and properties that the check had to reach and did not. A design may also mark conditions
-     * with {@code @Sometimes}, to demand that they hold in at least one state. Those that never held are listed too.
+     * The required operations and properties, and the design's {@code @Sometimes} conditions, that were not reached.
      */
     public List<String> neverReached() {
         List<String> missed = new ArrayList<>(unreached().requiredButMissing());
@@ -190,7 +166,6 @@ public record CheckReport(
         return missed;
     }
 
-    /** All that the random runs have not reached, whether it was required or not. */
     UnreachedCoverage unreached() {
         return new UnreachedCoverage(presets, coverage, checksChosenDesign());
     }
@@ -203,12 +178,10 @@ public record CheckReport(
                 Monitors.ALL.stream().map(Monitor::name));
     }
 
-    /** How often the precondition of a property was met. Only then was the property tested. */
     long timesPreconditionMet(String property) {
         return coverage.preconditions().getOrDefault(property, 0L);
     }
 
-    /** The properties whose precondition was never met, in the order of {@link #propertyNames}. */
     public List<String> propertiesNeverMet() {
         return unreached().propertiesNeverMet();
     }
@@ -227,15 +200,11 @@ public record CheckReport(
                 .sum();
     }
 
-    /** How often an operation has succeeded, has returned an error, and was not allowed by the specification. */
     Coverage.Counts operationCounts(String operation) {
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
 
-    /**
-     * Maps the label of each part of the check to a line about what it has covered, for --verbose, JSON and HTML. After
-     * a {@link #failure}, only the replays are listed.
-     */
+    /** What each part of the check has covered. After a {@link #failure}, only the replays are listed. */
     public Map<String, String> coverageByPart() {
         Map<String, String> parts = new LinkedHashMap<>();
         parts.put("replayed", replayed.countsAndReasons());
@@ -261,10 +230,6 @@ public record CheckReport(
         return parts;
     }
 
-    /**
-     * The check as a list of test results. There is one for each preset that did not fail, and one for each search of a
-     * core. Unless there is a {@link #failure}, a last result says whether there are gaps.
-     */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
         for (PresetRow row : presets) {

@@ -15,12 +15,8 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Formats the report of {@code pagetwin check} for the terminal: the few lines above the verdict, and the tables that
- * {@code --verbose} adds. In the tables, a column whose heading begins with {@code >} is aligned to the right.
- */
+/** Formats the report of {@code check} for the terminal. */
 public final class CheckText {
-    /** The summary names at most this many of the operations that never ran. */
     private static final int OPERATIONS_NAMED = 3;
 
     private final CheckReport report;
@@ -30,7 +26,6 @@ public final class CheckText {
         this.report = report;
     }
 
-    /** The lines that say what was tested and what was not. After a {@link CheckReport.Failure}, only the former. */
     public static ScopeSummary scope(CheckReport report) {
         ScopeSummary scope = new ScopeSummary(describeTested(report));
         if (report.failure() != null || report.hasEndedAtAFile()) {
@@ -80,7 +75,6 @@ public final class CheckText {
         return design + " against the specification: " + runs + "; seed " + report.seed();
     }
 
-    /** The coverage tables, and a list of what each part of the check has covered, for --verbose. */
     public static List<String> details(CheckReport report) {
         CheckText text = new CheckText(report);
         text.addPresets();
@@ -104,7 +98,6 @@ public final class CheckText {
         return text.lines;
     }
 
-    /** Adds a row for each preset, which is a machine size with a set of enabled operations. */
     private void addPresets() {
         Table table = new Table("preset", ">steps", ">runs", ">steps/s");
         report.presets().stream()
@@ -113,10 +106,6 @@ public final class CheckText {
         addTable(table);
     }
 
-    /**
-     * Counts how often each operation has succeeded ("taken"), returned an error ("failed"), or was not allowed by the
-     * specification ("rejected"). The last column is the number of different reasons for rejecting it.
-     */
     private void addOperations() {
         Table table = new Table("operation", ">taken", ">failed", ">rejected", ">for reasons");
         for (OpKind kind : Ops.KINDS) {
@@ -131,14 +120,12 @@ public final class CheckText {
         addTable(table);
     }
 
-    /** Counts how often each invariant or rule was really tested, because its precondition held. */
     private void addProperties() {
         Table table = new Table("property", ">precondition met");
         CheckReport.propertyNames().forEach(name -> table.row(name, report.timesPreconditionMet(name)));
         addTable(table);
     }
 
-    /** Counts each kind of change to a contpte block, such as folding. Adds nothing if no block was ever formed. */
     private void addContpteBlocks() {
         if (report.coverage().contpteBlockChanges().isEmpty()) {
             return;
@@ -150,7 +137,6 @@ public final class CheckText {
         addTable(table);
     }
 
-    /** A race is a pair of an activity that spans several steps, such as writeback, and an operation during it. */
     private void addRaces() {
         RaceCoverage races = report.coverage().races();
         lines.addAll(

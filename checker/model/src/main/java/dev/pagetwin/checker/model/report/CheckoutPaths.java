@@ -8,14 +8,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Names the source files of pagetwin that have to do with a failure of a built-in design, for {@link FailureAdvice}.
- * All paths are relative to the top of a <em>checkout</em>, which is a copy of pagetwin's source tree.
- */
+/** Names the source files that have to do with a built-in design's failure, relative to the top of the source tree. */
 public final class CheckoutPaths {
     private CheckoutPaths() {}
 
-    /** The source files of the architecture code that a built-in design runs. */
     public static List<String> archSourceFiles(Design design, Bounds bounds) {
         Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
         // Boot a kernel to learn which classes it uses. A nested class is in the file of its nest host.
@@ -23,24 +19,20 @@ public final class CheckoutPaths {
         return classes.stream().map(CheckoutPaths::sourceOf).toList();
     }
 
-    /** The file that implements an operation. */
     public static String implementationFile(Class<?> operation) {
         // The kernel saves and restores its state itself, so this operation has no file of its own.
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
         }
-        // A bulk operation is a whole system call on a range of pages. These have a directory of their own.
         boolean isBulk = Bulk.class.isAssignableFrom(operation);
         String directory = isBulk ? "bulk/" : "path/" + subpackageOf(operation) + "/";
         return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
     }
 
-    /** The file of the specification that defines an operation. */
     public static String specificationFile(Class<?> operation) {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
-    /** The source file of a top-level class. */
     private static String sourceOf(Class<?> type) {
         String module = type.getName().startsWith(Kernel.class.getPackageName()) ? "impl" : "checker/model";
         return module + "/src/main/java/" + type.getName().replace('.', '/') + ".java";

@@ -12,17 +12,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Describes the {@code PTE_CONT} bits and the TLB flushes of a recorded run, for the timelines in a failure's report. A
- * timeline lists the steps that have changed one object; see {@link ObjectTimelines}. The specification's state has
- * neither these bits nor the flushes, so both come from the implementation.
+ * The timelines of {@code PTE_CONT} and TLB flushes. The specification has neither, so they come from the
+ * implementation.
  */
 final class ContpteTimelines {
-    /** A description names at most this many addresses or ranges. */
     private static final int MAX_NAMED = 4;
 
     private ContpteTimelines() {}
 
-    /** Maps each contpte block, with a name such as "A v0-v3 contpte", to the PTEs in it that have {@code PTE_CONT}. */
     static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot snapshot) {
         Bounds bounds = snapshot.spec().machine().bounds();
         Map<TimelineKind.Key, String> blocks = new LinkedHashMap<>();
@@ -51,7 +48,6 @@ final class ContpteTimelines {
     }
 
     private static boolean hasContpte(Bounds bounds) {
-        // cont() is the number of PTEs in a contpte block.
         return bounds.cont() > 1;
     }
 
@@ -76,7 +72,6 @@ final class ContpteTimelines {
                 : "PTE_CONT except in " + Phrases.first(MAX_NAMED, without);
     }
 
-    /** A list with the one timeline of all TLB flushes. The list is empty if there is no flush, or no contpte. */
     static List<ObjectTimeline> flushTimeline(RecordedRun recording) {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         if (!hasContpte(bounds)) {
@@ -109,10 +104,7 @@ final class ContpteTimelines {
         return flush.agents().contains(Agent.DEVICE) ? range : range + " but not in devices";
     }
 
-    /**
-     * Shows a step's flushes as a change from "no flush" to the flushed ranges. An attribute needs its {@code impl}
-     * value only to show a difference from the specification, so that value is null here.
-     */
+    /** The {@code impl} value only shows a difference from the specification, so it is null here. */
     private static ObjectTimeline.Change flushChange(int step, List<String> ranges) {
         ObjectTimeline.Attribute before = new ObjectTimeline.Attribute("no flush", /* impl= */ null);
         ObjectTimeline.Attribute after =
@@ -120,7 +112,6 @@ final class ContpteTimelines {
         return new ObjectTimeline.Change(step, List.of(before), List.of(after));
     }
 
-    /** A range of addresses, such as {@code A v0-v3} for the virtual pages 0 to 3 of process A. */
     static String range(MmId mm, Va first, Va last) {
         return mm + " " + first + (first.equals(last) ? "" : "-" + last);
     }

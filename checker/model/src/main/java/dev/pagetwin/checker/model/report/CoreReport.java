@@ -5,17 +5,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The exhaustive searches of the cores within a check. A core is a cut-down specification of one subsystem.
- *
- * @param summary says what has passed, or why nothing was searched; empty for {@link #NONE}, or if a search has not
- *     passed
- * @param searches the searches in their order; only the last one can have failed or be incomplete
+ * The searches of the cores in a check. Only the last can have failed or be incomplete, and {@code summary} is then
+ * empty.
  */
 public record CoreReport(String summary, List<CoreSearch> searches) {
     /** No core was searched: the check is not a full self-test, or has already failed or been interrupted. */
     public static final CoreReport NONE = new CoreReport("", List.of());
 
-    /** The search that has not passed, or null. */
     public @Nullable CoreSearch firstNotPassed() {
         return searches.stream()
                 .filter(search -> !search.exhausted())

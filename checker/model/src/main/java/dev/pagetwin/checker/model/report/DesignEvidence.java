@@ -19,47 +19,28 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Points to the lines of a user's design that have to do with a failure, such as "last write to p0: MyTags.java:31,
- * writeTags(), in step 7". {@link FailureAdvice} prints them above the steps.
- *
- * <p>The lines come from the calls that were recorded during the run. A <em>hook</em> is a method of the design that
- * the kernel calls. A <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags.
- * Only the service calls in the user's own code count, and not those in code that the design inherits.
- *
- * <p>Each line only says what has happened, and does not claim that the bug is there. For example, the fix for a leak
- * is seldom at the write.
+ * Points to the lines of a user's design that have to do with a failure, from the recorded calls in the user's own
+ * code. A line only says what has happened, not that the bug is there: the fix for a leak is seldom at the write.
  */
 final class DesignEvidence {
-    /** The names of the services that write tags. */
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
 
-    /** The names of the services that write a PTE. */
     private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
 
-    /** The names of the services that write page flags, or take or release a block of tag storage. */
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
-    /** The most field writes that are listed. The steps further down in the report list more. */
     private static final int FIELD_WRITES_SHOWN = 3;
 
-    /**
-     * A call of a hook.
-     *
-     * @param when its time in words, such as "in step 7"
-     * @param isBeforeFailure whether it was made before the failing step
-     */
     private record HookCall(TracedCall call, String when, boolean isBeforeFailure) {}
 
     private final Divergence failure;
     private final RecordedRun recording;
 
-    /** Finds the line of the design's source that has changed a field. */
     private final DesignProbe probe;
 
     /** All recorded calls of hooks, the latest first. */
     private final List<HookCall> hooks;
 
-    /** The {@link #hooks} that ran in the failing step or after it. */
     private final List<HookCall> hooksSinceFailure;
 
     DesignEvidence(Divergence failure, RecordedRun recording, DesignProbe probe) {
@@ -89,7 +70,6 @@ final class DesignEvidence {
         return calls.reversed();
     }
 
-    /** The lines for the report. There are none if no write of the design has to do with the failure. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         findWriteAfterRace().ifPresent(lines::add);
@@ -125,13 +105,12 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** If the failing step breaks a monitor (a rule about a step's hardware events), the call that breaks it. */
     private Optional<String> findCallThatBreaksMonitor() {
         Monitor monitor = Monitors.ALL.stream()
                 .filter(candidate -> failure.broken().contains(candidate.name()))
                 .findFirst()
                 .orElse(null);
-        // A recording may cover only some steps. The monitor needs the state before the failing step and its events.
+        // A recording may cover only some steps, but the monitor needs the failing step's events and the state before.
         boolean hasStatesAroundFailure =
                 recording.firstRecordedStep() < failure.step() && recording.lastStep() == failure.step();
         if (monitor == null || !hasStatesAroundFailure) {
@@ -143,10 +122,6 @@ final class DesignEvidence {
                 .map(service -> "the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
     }
 
-    /**
-     * The last write, in the failing step or later, to a page or PTE that differs from the specification. If several
-     * differ, takes the first that has such a write.
-     */
     private Optional<String> findWriteToWrongPageOrPte() {
         for (Difference difference : failure.differences()) {
             Optional<String> write = findLastWriteTo(difference.place());
@@ -171,7 +146,6 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Whether a service call has written this part of the state: a PTE, a page's tags, or a page's flags. */
     private static boolean writesTo(TracedCall service, StatePath part) {
         if (!isWrite(service) || !writesAllObjects(service, part.symbols())) {
             return false;
@@ -184,7 +158,6 @@ final class DesignEvidence {
         return part.endsAt("tags") ? TAG_WRITES.contains(service.name()) : FLAG_WRITES.contains(service.name());
     }
 
-    /** @param objects the names of frames, addresses or slots, such as p0 or v1 */
     private static boolean writesAllObjects(TracedCall service, Set<String> objects) {
         TracedCall.Operands operands = service.operands();
         // copyTags writes only to its first argument, and reads the other.
@@ -192,14 +165,13 @@ final class DesignEvidence {
         return !objects.isEmpty() && written.containsAll(objects);
     }
 
-    /** Whether the service call has written anything. A compare-and-exchange that has lost a race writes nothing. */
+    /** A compare-and-exchange that has lost a race writes nothing. */
     static boolean isWrite(TracedCall service) {
         return TAG_WRITES.contains(service.name())
                 || (PTE_WRITES.contains(service.name()) && !service.lostRace())
                 || FLAG_WRITES.contains(service.name());
     }
 
-    /** Names a page or PTE, such as {@code p0} (frame 0) or {@code v0 of A} (address 0 of process A). */
     private static String nameOf(StatePath part) {
         String object = String.join(" ", part.symbols());
         return part.process() == null ? object : object + " of " + part.process();
@@ -211,12 +183,11 @@ final class DesignEvidence {
 
     // ---- writes of the design's own Java fields
 
-    /** Whether the failure is a leak: something is never freed. */
     static boolean isLeak(Divergence failure) {
         return !descriptionsOfLeaks(failure).isEmpty();
     }
 
-    /** What the design has not freed, in its own words. These may name a field, such as {@code saved[3]}. */
+    /** In the design's own words, which may name a field such as {@code saved[3]}. */
     private static List<String> descriptionsOfLeaks(Divergence failure) {
         return failure.differences().stream()
                 .filter(difference -> difference.place().isLeak())
@@ -224,7 +195,6 @@ final class DesignEvidence {
                 .toList();
     }
 
-    /** If a field holds leaked memory, the last write of that field. */
     private Optional<String> findWriteOfLeakedField() {
         List<String> leaks = descriptionsOfLeaks(failure);
         for (HookCall hook : hooks) {
@@ -237,7 +207,7 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Whether the text names exactly this field. {@code saved} is not in {@code saved[3]} or {@code pool.saved}. */
+    /** {@code saved} is not in {@code saved[3]} or {@code pool.saved}. */
     private static boolean mentions(String text, String field) {
         String notAfterNameOrDot = "(?<![\\w.])";
         String notBeforeNameOrIndex = "(?![\\w\\[])";
@@ -246,7 +216,6 @@ final class DesignEvidence {
                 .find();
     }
 
-    /** The writes of the latest hook that has written fields, and has to do with the failure. */
     private List<String> lastFieldWrites() {
         for (HookCall hook : hooks) {
             List<FieldChange> changes = hook.call().changes();
@@ -260,7 +229,6 @@ final class DesignEvidence {
         return List.of();
     }
 
-    /** Whether the hook was called for a swap slot that differs from the specification's. */
     private boolean wasCalledForWrongSlot(HookCall hook) {
         Set<String> arguments = hook.call().operands().symbols();
         return failure.differences().stream()
@@ -272,7 +240,6 @@ final class DesignEvidence {
         return change.field() + ": " + sourceLineOf(hook.call(), change) + ", " + hook.when();
     }
 
-    /** The source line that has made a change. If that line cannot be determined, names the hook instead. */
     private String sourceLineOf(TracedCall hook, FieldChange change) {
         String line = probe.findLineOfChange(hook.name(), change);
         if (line != null) {

@@ -13,18 +13,11 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The output of {@code explore --json}: an {@link ExploreReport}, rearranged for JSON. The components of this record
- * and of its nested records become the JSON keys. The command searches all states of some <em>presets</em>. A preset is
- * a machine size with a set of enabled operations.
+ * The output of {@code explore --json}. The components of these records become the keys.
  *
  * @param because the verdict and its reason, without regard to any baseline
- * @param subject what was explored
  * @param left the presets that were not explored because of an interrupt
- * @param neverReached the operations, preconditions of invariants, and races that occurred in no preset
- * @param rejectionsNeverGiven the specification's reasons for refusing an operation that occurred in no preset
  * @param coverageCounts how often each precondition, race and rejection occurred; counts of 0 are left out
- * @param divergence the counterexample of a failure, or null
- * @param file the file of that failure, or null
  * @param timing the measurements, which are the only part that varies between two runs
  */
 record ExploreJson(
@@ -62,20 +55,12 @@ record ExploreJson(
     }
 
     /**
-     * The check for deadlocks and leaks. Each number counts states.
-     *
-     * @param busyStates the states with calls in progress, which test that the calls can finish
-     * @param idleStates the states without calls in progress, which test that all memory can be freed
-     * @param searched the states that got a search of their own, instead of a quick proof
-     * @param undecided the states in which that search gave up
+     * The check for deadlocks and leaks, in states: with and without calls in progress, those that got a search of
+     * their own, and those in which it gave up.
      */
     record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
 
     /**
-     * The search of one preset; see {@link ExplorationResult}.
-     *
-     * @param exhausted whether every reachable state was visited
-     * @param transitions the number of steps that were taken from the visited states
      * @param together for a preset made of features, such as {@code swap+fork}, the number of states in which all
      *     of them act on the same page; null for other presets
      * @param levels the number of new states at each depth
@@ -83,7 +68,6 @@ record ExploreJson(
      * @param otherDisagreements the number of failures that were ignored, because the search was for a different kind
      * @param collisionOdds the probability that a hash collision has hidden a state
      * @param limit why the search has stopped early; null if it has not, or has only reached the depth limit
-     * @param taken how often each operation ran
      * @param actions counts for each combination of an operation and its arguments
      */
     record PresetJson(
@@ -128,7 +112,7 @@ record ExploreJson(
         }
     }
 
-    /** What one preset's search never reached. {@code arguments} has single values, such as {@code fault page=none}. */
+    /** {@code arguments} has single values, such as {@code fault page=none}. */
     record NeverReached(
             List<String> operations,
             List<String> arguments,
@@ -154,7 +138,7 @@ record ExploreJson(
         }
     }
 
-    /** The speed of one preset's search. {@code bytes} is the peak size of the engine's tables and queue. */
+    /** {@code bytes} is the peak size of the engine's tables and queue. */
     record PresetTiming(double seconds, long statesPerSecond, long transitionsPerSecond, long bytes) {
         static PresetTiming of(ExplorationResult row) {
             return new PresetTiming(

@@ -14,29 +14,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The results of {@code pagetwin explore} as tab-separated values. There is a row for each preset, which is a machine
- * size with a set of enabled features, such as {@code swap+fork}. The table contains no timings, so a search always
- * gives the same table, whether it runs on local threads or on a Spark cluster.
+ * The results of {@code explore} as tab-separated values. There are no timings, so a search always gives the same
+ * table.
  */
 public final class ExploreTable {
-    /** The header and the rows of the presets that have been explored. */
     private final StringBuilder finished =
             new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
 
-    /** The names of these presets. */
     private final Set<String> explored = new HashSet<>();
 
     private final boolean requiresEveryOperation;
 
-    /** @param requiresEveryOperation whether a search is inconclusive if an enabled operation never runs */
     public ExploreTable(boolean requiresEveryOperation) {
         this.requiresEveryOperation = requiresEveryOperation;
     }
 
-    /**
-     * Appends the row of a preset. The column "together" counts the states in which all features of the preset act on
-     * the same page.
-     */
+    /** The column "together" counts the states in which all features of the preset act on the same page. */
     public void add(ExplorationResult row) {
         Preset preset = row.settings().preset();
         explored.add(preset.name());
@@ -50,10 +43,7 @@ public final class ExploreTable {
                 result(row)));
     }
 
-    /**
-     * The whole table: the rows so far, and a row for each preset that was not searched because of an interrupt. If all
-     * compatible pairs of features were explored, further rows name the incompatible pairs.
-     */
+    /** If all compatible pairs of features were explored, further rows name the incompatible pairs. */
     public String text(List<String> presetsNotSearched) {
         StringBuilder text = new StringBuilder(finished);
         for (String name : presetsNotSearched) {
@@ -70,10 +60,6 @@ public final class ExploreTable {
         return text.toString();
     }
 
-    /**
-     * The last column. It says "exhausted" for a pass, and gives the verdict for a failure. For any other search, it
-     * gives the verdict and the gaps: what the search should have covered and did not.
-     */
     private String result(ExplorationResult row) {
         // ExploreReport works out verdicts and gaps, so make a report of this one preset.
         ExploreReport report = new ExploreReport(

@@ -12,11 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/**
- * Formats an {@link ExploreReport} for {@code explore --verbose}. The first table has a row for each preset, which is a
- * machine size with a set of enabled operations. If no preset has failed, the text then lists what the searches never
- * reached. In the tables, a column whose heading begins with {@code >} is aligned to the right.
- */
+/** Formats an {@link ExploreReport} for {@code explore --verbose}. */
 final class ExploreText {
     private final ExploreReport report;
 
@@ -45,7 +41,6 @@ final class ExploreText {
     private List<String> neverReachedLists() {
         ExploreCoverage coverage = report.coverage();
         List<String> lines = new ArrayList<>(Wrap.words("never reached  ", joinOrNone(coverage.neverReached())));
-        // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
         int total = coverage.rejectionReasonCount();
         int given = total - coverage.rejectionsNeverGiven().size();
         lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
@@ -54,17 +49,12 @@ final class ExploreText {
         return lines;
     }
 
-    /**
-     * Says in which presets progress was proven: that calls in progress can finish, and that all memory can then be
-     * freed.
-     */
     private List<String> describeProgress() {
         List<ExplorationResult> rows = report.searches();
         List<ExplorationResult> proven =
                 rows.stream().filter(ExplorationResult::provesProgress).toList();
         List<String> lines = new ArrayList<>();
         if (!proven.isEmpty()) {
-            // A busy state has work in progress, and an idle state has none.
             long busy = proven.stream()
                     .mapToLong(row -> row.statesCheckedFor(Liveness.CALLS_FINISH))
                     .sum();
@@ -86,15 +76,6 @@ final class ExploreText {
         return names.isEmpty() ? "none" : String.join(", ", names);
     }
 
-    /**
-     * A row for each preset. Three of the columns need explaining:
-     *
-     * <ul>
-     *   <li>"together" counts the states in which all features of a preset, such as swap and fork, act on one page;
-     *   <li>"stuck" counts the states in which no operation changes anything;
-     *   <li>"collision odds" is the probability that a hash collision has hidden a state.
-     * </ul>
-     */
     private List<String> resultTable() {
         Table table = new Table(
                 "preset",
@@ -126,10 +107,6 @@ final class ExploreText {
         return table.lines(Colours.PLAIN);
     }
 
-    /**
-     * Counts what each preset never reached. An argument is a single value, such as {@code fault page=none}. A
-     * precondition is the case in which an invariant applies.
-     */
     private List<String> neverReachedTable() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");

@@ -14,27 +14,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The lines of a failure's report that tell the reader what to do next. Above the steps go the {@link #placesToLookAt}
- * in the source. Below them go the {@link #nextStepLines}, which say how to replay the failure and how to keep it as a
- * test.
- *
- * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
- * failed. The advice depends on where the bug is:
- *
- * <ul>
- *   <li>For a built-in design, it names pagetwin's source files that specify and implement the failing step.
- *   <li>For another design whose calls can be traced, it names lines of that design ({@link DesignEvidence}).
- *   <li>For a <em>seeded bug</em>, which was planted on purpose, it gives only the command that replays the failure.
- * </ul>
- */
+/** The lines of a failure's report that tell the reader where to look, and how to replay the failure. */
 public final class FailureAdvice {
     private FailureAdvice() {}
 
-    /**
-     * The lines to print below the steps of a counterexample that is saved in {@code file}. The replay command has
-     * absolute paths, so that it works in any directory.
-     */
+    /** The replay command has absolute paths, so that it works in any directory. */
     public static List<String> nextStepLines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
         // A replay command needs arguments that load the design, unless the design is built in or a seeded bug.
@@ -52,17 +36,12 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** The line with the command that replays a file. */
     public static String replayLine(Counterexample cex, Design design, Path file) {
         String absolutePath = file.toAbsolutePath().normalize().toString();
         return "to replay: " + ReplayCommands.forCexFile(cex, design, absolutePath);
     }
 
-    /**
-     * The lines to print above the steps, which name the places in the source that have to do with the failure. There
-     * are none for a seeded bug, whose place is known. There are none for a design written in C either, because such a
-     * design reports the places itself.
-     */
+    /** Empty for a seeded bug, whose place is known, and for a design in C, which reports the places itself. */
     public static List<String> placesToLookAt(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         if (Designs.isBuiltIn(design)) {
@@ -71,14 +50,12 @@ public final class FailureAdvice {
         return design.probe().tracesCalls() ? placesInHooks(failure, recording, design) : List.of();
     }
 
-    /** The places in pagetwin's own implementation. */
     private static List<String> placesInImplementation(Counterexample cex) {
         List<String> lines = new ArrayList<>(thrownAt(cex.divergence()));
         lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
         return lines;
     }
 
-    /** The places in the design's hooks, which are found from the recorded calls of those hooks. */
     private static List<String> placesInHooks(Divergence failure, RecordedRun recording, Design design) {
         ThrowSite site = failure.throwSite();
         if (site != null && site.inDesign()) {
@@ -96,16 +73,11 @@ public final class FailureAdvice {
         return cex.bug() != null;
     }
 
-    /** The class of the failing operation. If a {@link Raced} wraps the operation, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
         Op last = cex.ops().getLast();
         return Raced.withoutRace(last).getClass();
     }
 
-    /**
-     * For a bug in a built-in design, names the file that specifies the failing step, and the files of the design's
-     * architecture-specific code. Empty for a seeded bug.
-     */
     public static List<String> relatedFiles(Counterexample cex, Design design) {
         if (isSeededBug(cex) || !Designs.isBuiltIn(design)) {
             return List.of();
@@ -121,7 +93,6 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** A line that says where the run has thrown, or was stopped in an endless loop. Empty if no place is known. */
     private static List<String> thrownAt(Divergence divergence) {
         ThrowSite site = divergence.throwSite();
         if (site == null) {
@@ -130,10 +101,7 @@ public final class FailureAdvice {
         return List.of((site.isEndlessLoop() ? "stopped at " : "thrown at ") + site.location());
     }
 
-    /**
-     * Whether the design models a published patch with known bugs. Those bugs are listed in {@link SeededBugs#ALL},
-     * beside the planted bugs.
-     */
+    /** Whether the design models a published patch with known bugs. */
     private static boolean hasKnownBug(Design design) {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
     }

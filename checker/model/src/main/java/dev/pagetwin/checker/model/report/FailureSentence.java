@@ -21,9 +21,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". The
- * report of a counterexample begins with this sentence. It names only processes, calls and stores that occur in the
- * steps of the counterexample.
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It
+ * names only processes, calls and stores that occur in the counterexample's steps.
  */
 public final class FailureSentence {
     /** Tags, as a counterexample file has them: one hexadecimal digit for each granule. */
@@ -33,7 +32,6 @@ public final class FailureSentence {
     private final Divergence failure;
     private final Counterexample.Step failingStep;
 
-    /** What each process has stored, so that the sentence can say "but stored 1". */
     private final StoreHistory stores = new StoreHistory();
 
     private FailureSentence(Counterexample cex) {
@@ -45,10 +43,7 @@ public final class FailureSentence {
         }
     }
 
-    /**
-     * The sentence, in lower case and without a full stop. It is about the kernel's state if no effect on the program
-     * is known.
-     */
+    /** In lower case, without a full stop. It is about the kernel's state if no effect on the program is known. */
     public static String of(Counterexample cex) {
         return new FailureSentence(cex).describe();
     }
@@ -72,7 +67,6 @@ public final class FailureSentence {
 
     // ---- case 1: the failing step has itself read a wrong value
 
-    /** A process reads {@code found} at {@code place}. It should read {@code expected}, which it may have stored. */
     private record WrongValue(MmId process, String found, String place, String expected, boolean hasStoredExpected) {
         String sentence() {
             return "process " + process + " reads " + found + " at " + place
@@ -80,7 +74,6 @@ public final class FailureSentence {
         }
     }
 
-    /** Null unless the failing step is a read that has returned a wrong value. */
     private @Nullable WrongValue wrongValueReadByFailingStep() {
         Result implResult = failure.implResultOrElse(failingStep.result());
         // Both results must be values, and not "ok" or an error.
@@ -89,7 +82,6 @@ public final class FailureSentence {
                 || found.equals(expected)) {
             return null;
         }
-        // Ignore any racing access of another CPU. Ldg reads a tag, and Load reads data.
         Op op = Raced.withoutRace(failingStep.op());
         if (op instanceof Ldg ldg) {
             boolean hasStored = stores.hasStoredValue(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
@@ -112,7 +104,7 @@ public final class FailureSentence {
             case Harm.Event event ->
                 event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
             case Harm.WrongRead read -> {
-                // The page's contents are recorded only for the moment of the failure. Further steps might change them.
+                // The page's contents are recorded only at the failure. Further steps might change them.
                 boolean needsFurtherSteps = !effect.steps().isEmpty();
                 WrongValue value = needsFurtherSteps ? null : wrongValueInPage(read);
                 yield value != null ? value.sentence() : "process " + read.words();
@@ -120,7 +112,6 @@ public final class FailureSentence {
         };
     }
 
-    /** The design says what has leaked: one of its fields such as {@code saved[3]}, a block, or anything else. */
     private static String describeLeak(Harm.LeakedTags leak) {
         if (leak.isField()) {
             return Harm.LeakedTags.PREFIX + "no page needs " + leak.description() + " any more, but it is not freed";
@@ -128,7 +119,7 @@ public final class FailureSentence {
         return leak.isBlock() ? "tag storage leaks: " + leak.description() : leak.words();
     }
 
-    /** Takes the wrong and the right value from the page that differs. Null if they are not known for certain. */
+    /** Null if the wrong and the right value are not known for certain. */
     private @Nullable WrongValue wrongValueInPage(Harm.WrongRead read) {
         String field = read.kind() == Kind.TAGS ? "tags" : "data";
         List<Difference> wrongPages = failure.differences().stream()
@@ -158,10 +149,7 @@ public final class FailureSentence {
                 hasStored);
     }
 
-    /**
-     * Compares the tags of a page, which have one digit for each granule. With "1103" for "1123", granule 2 has tag 0
-     * instead of 2. A counterexample file cuts the tags of a large page short; returns null if they differ only later.
-     */
+    /** A counterexample file cuts the tags of a large page short. Returns null if they differ only later. */
     private @Nullable WrongValue firstWrongTag(Harm.WrongRead read, String foundTags, String expectedTags) {
         int granule = Arrays.mismatch(expectedTags.toCharArray(), foundTags.toCharArray());
         boolean isBeforeCut = granule >= 0
@@ -179,7 +167,6 @@ public final class FailureSentence {
 
     // ---- case 3: only the kernel is known to be wrong
 
-    /** Names the broken rule, the exception, or the first field that differs from the specification. */
     private String describeKernelState() {
         String call = Ops.kindOf(failingStep.op()).name();
         if (failure.differences().isEmpty()) {
@@ -197,7 +184,7 @@ public final class FailureSentence {
         };
     }
 
-    /** Only names the rule. The report prints its full statement below the steps. */
+    /** Only names the rule: the report prints its full statement below the steps. */
     private String describeBrokenRule(String call) {
         List<String> builtInRules =
                 List.copyOf(CexFacts.statementsOfBrokenProperties(cex).keySet());
@@ -207,7 +194,6 @@ public final class FailureSentence {
         return call + " breaks a rule: " + builtInRules.get(0);
     }
 
-    /** The exception and its source line if they are known, or else the description that the difference holds. */
     private static String describeProblem(Difference difference) {
         ThrowSite site = difference.throwSite();
         return site == null ? difference.impl() : site.text();

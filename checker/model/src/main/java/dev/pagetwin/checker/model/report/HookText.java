@@ -32,35 +32,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * nothing, and {@link LoopAbridger} drops most rounds of a loop.
  */
 public final class HookText {
-    /** The most changed fields that are listed below one hook. */
     private static final int CHANGES_SHOWN = 8;
 
-    /** The most calls that {@link #addQueries} lists. */
     private static final int QUERIES_SHOWN = 2;
 
     private static final String INDENT = "  ";
 
-    /** Knows the pages, slots and other objects that the failure is about. Calls on these objects are preferred. */
     private final ReportFocus focus;
 
     private final boolean isFailingStep;
 
     private final List<Row> rows = new ArrayList<>();
 
-    /**
-     * A call, a changed field, or a remark.
-     *
-     * @param nested whether the row belongs to the hook above it
-     * @param place the file and line of a call, or a remark such as "not implemented"; empty for other rows
-     * @param byUser whether that place is in the user's code
-     * @param isGap whether the row stands for omitted rows, as "... 3 similar calls" does
-     */
+    /** A call, a changed field or a remark. {@code isGap} means that it stands for omitted rows. */
     public record Row(boolean nested, String text, String place, boolean byUser, boolean isGap) {
         private static Row ofHook(TracedCall hook) {
             return new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false);
         }
 
-        /** A service call as the design writes it, {@code env.name(...)}, or a racing access of another CPU. */
         private static Row ofService(TracedCall service) {
             String text = (service.isOfOtherCpu() ? "" : "env.") + service.text();
             return new Row(/* nested= */ true, text, service.place(), service.byUser(), /* isGap= */ false);
@@ -80,12 +69,7 @@ public final class HookText {
         this.isFailingStep = failing;
     }
 
-    /**
-     * The rows that a report shows for a step.
-     *
-     * @param failure the failure of the run; null if the run passes
-     * @param failing whether this is the failing step, which is shown in more detail
-     */
+    /** {@code failure} is null if the run passes. The failing step is shown in more detail. */
     public static List<Row> rows(TracedStep step, ReportFocus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
         text.addHooks(new HookFilter(failure, failing).worthShowing(step.hooks()));
@@ -102,10 +86,7 @@ public final class HookText {
         }
     }
 
-    /**
-     * Adds <em>queries</em>: the hook calls by which the checker inspects the design after the step. A query is shown
-     * only if it has thrown, or if it concerns the failure.
-     */
+    /** A query of the checker is shown only if it has thrown, or if it concerns the failure. */
     private void addQueries(List<TracedCall> queries) {
         Stream<TracedCall> throwing = queries.stream().filter(TracedCall::threw);
         Stream<TracedCall> relevant = queries.stream().filter(query -> concernsFailure(query, focus));
@@ -119,7 +100,6 @@ public final class HookText {
         }
     }
 
-    /** Adds the row of a hook, and below it the rows of its service calls and its changed fields. */
     private void addHook(TracedCall hook, boolean withServices) {
         rows.add(Row.ofHook(hook));
         boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
@@ -147,19 +127,16 @@ public final class HookText {
         addGap(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 
-    /** Adds a row such as "... 3 similar calls", if anything is omitted. */
     private void addGap(boolean nested, int omitted, String noun) {
         if (omitted > 0) {
             rows.add(Row.ofGap(nested, "... " + Phrases.count(omitted, noun)));
         }
     }
 
-    /** Whether the call names a page, a slot or another object that the failure is about. */
     private static boolean concernsFailure(TracedCall call, ReportFocus focus) {
         return focus.isAbout(call.operands().symbols());
     }
 
-    /** Drops each read whose arguments and result have been seen before. */
     private static List<TracedCall> withoutRereads(List<TracedCall> calls, Predicate<TracedCall> isRead) {
         Set<String> seenReads = new HashSet<>();
         List<TracedCall> kept = new ArrayList<>();
@@ -172,7 +149,6 @@ public final class HookText {
         return kept;
     }
 
-    /** Whether this is a call of {@code get} (the hook that returns a PTE) that has done nothing but read PTEs. */
     private static boolean onlyReadsPtes(TracedCall hook) {
         return hook.name().equals("get")
                 && !hook.threw()
@@ -184,7 +160,6 @@ public final class HookText {
         return service.name().equals("read");
     }
 
-    /** The rows as text, with the file and line of each call at the right margin. */
     static List<String> lines(String indent, TracedStep step, ReportFocus focus, Divergence failure, boolean failing) {
         List<String> lines = new ArrayList<>();
         for (Row row : rows(step, focus, failure, failing)) {
@@ -200,7 +175,6 @@ public final class HookText {
         return lines;
     }
 
-    /** Appends the text to the last line, or to a new line if there is no room. */
     private static void appendAtRightMargin(List<String> lines, String text) {
         int widthNeeded = lines.getLast().length() + INDENT.length() + text.length();
         if (widthNeeded > Wrap.WIDTH) {
@@ -211,11 +185,6 @@ public final class HookText {
         lines.add(last + " ".repeat(padding) + text);
     }
 
-    /**
-     * Decides which hook calls of a step are worth showing.
-     *
-     * @param failure the failure of the run; null if the run passes
-     */
     private record HookFilter(@Nullable Divergence failure, boolean isFailingStep) {
         List<TracedCall> worthShowing(List<TracedCall> hooks) {
             return withoutRereads(hooks, HookText::onlyReadsPtes).stream()
@@ -233,26 +202,21 @@ public final class HookText {
             return isFailingStep || involvesUsersDesign(hook);
         }
 
-        /** Whether this is the failing step, and the checker has found differences in it. */
         private boolean mayHaveWrongPte() {
             return isFailingStep && failure != null && !failure.differences().isEmpty();
         }
 
-        /** Whether it may matter that the design does not implement this optional hook. */
         private boolean absenceMayMatter(TracedCall missingHook) {
             // If the hook has a result, a default answers in its place, so the design has missed nothing.
             if (!missingHook.returnsNothing()) {
                 return false;
             }
-            // In a failing run, only the failing step matters. A leak is an exception: the hook that should have
-            // freed the memory may be called long before the leak is found.
+            // Only the failing step matters, except for a leak: the hook that should have freed it may come long
+            // before.
             return isFailingStep || failure == null || DesignEvidence.isLeak(failure);
         }
 
-        /**
-         * A design inherits from pagetwin the hooks that it does not override. Such a hook involves the design only if
-         * it changes the design's fields or runs the user's code.
-         */
+        /** An inherited hook involves the design only if it changes the design's fields or runs the user's code. */
         private static boolean involvesUsersDesign(TracedCall hook) {
             return !hook.isInherited()
                     || !hook.changes().isEmpty()
@@ -260,19 +224,14 @@ public final class HookText {
         }
     }
 
-    /** A call that is shown, and the number of calls that are left out just before it. */
     private record ShownCall(TracedCall call, int omittedBefore) {}
 
-    /**
-     * Shortens the loops in a list of calls. Calls count as rounds of one loop if they come from the same source lines.
-     * Of a long loop's rounds, the first and the last are shown, and up to two more that concern the failure.
-     */
+    /** Calls from the same source lines count as rounds of a loop. Shows the first, the last, and two relevant ones. */
     private static final class LoopAbridger {
         private static final int MAX_ROUNDS_SHOWN = 4;
 
         private LoopAbridger() {}
 
-        /** The calls to show, in their order. */
         static List<ShownCall> abridge(List<TracedCall> calls, ReportFocus focus) {
             Set<Integer> shownIndexes = new TreeSet<>();
             for (List<Integer> rounds : findLoops(calls)) {
@@ -287,7 +246,7 @@ public final class HookText {
             return shown;
         }
 
-        /** For each loop, the indexes of its rounds in {@code calls}. A single call is a loop with one round. */
+        /** For each loop, the indexes of its rounds. A single call is a loop with one round. */
         private static List<List<Integer>> findLoops(List<TracedCall> calls) {
             Map<List<String>, List<Integer>> roundsByCallSites = new HashMap<>();
             for (int i = 0; i < calls.size(); i++) {
@@ -298,7 +257,6 @@ public final class HookText {
             return new ArrayList<>(roundsByCallSites.values());
         }
 
-        /** The name and source line of a call and of each service that it has called. */
         private static List<String> callSites(TracedCall call) {
             return Stream.concat(Stream.of(call), call.services().stream())
                     .map(part -> part.name() + part.place())

@@ -21,24 +21,17 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin hunt}, as text and as JSON. That command tests the checker itself: for each seeded
- * (deliberately planted) bug, it runs random tests until the bug shows, and shrinks the failing run.
+ * The outcome of {@code hunt}, as text and as JSON.
  *
- * @param seed the random seed
- * @param rows one row per bug, in search order
  * @param bugsNotSearched the bugs not searched because of an interrupt
  */
 public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched) {
     /**
-     * The result for one bug.
-     *
-     * @param search the result of the search; its counterexample is null if the bug was not found
-     * @param fileStatus remarks about the bug's counterexample file; empty unless it was found and a file was requested
-     * @param nanos the time spent searching and shrinking
+     * {@code fileStatus} is empty unless the bug was found and a file was requested. {@code nanos} includes the
+     * shrinking.
      */
     public record Row(SeededBugSearch.SearchedBug search, String fileStatus, long nanos) {}
 
-    /** Whether every bug was found. */
     public boolean foundAllBugs() {
         return bugsNotSearched.isEmpty()
                 && rows.stream().allMatch(row -> row.search().counterexample() != null);
@@ -48,12 +41,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
         return rows.stream().anyMatch(row -> !row.fileStatus().isEmpty());
     }
 
-    /**
-     * A table with a row for each bug. Three columns give the length of a failing run: as it was "found", after it was
-     * "shrunk", and the "shortest" that is known. The column "breaks" names the invariant or rule that the bug breaks.
-     */
     public List<String> lines() {
-        // The last column has a heading only if files were requested. A heading with ">" is aligned to the right.
         String fileHeading = hasFiles() ? "file" : "";
         Table table =
                 new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", fileHeading);
@@ -82,14 +70,11 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
         return lines;
     }
 
-    /** The summary line. */
     public VerdictLine verdictLine() {
-        // The verdict is a pass if all bugs were found, and otherwise inconclusive.
         Hunted evidence = new Hunted("all bugs", foundAllBugs(), conclusion());
         return new VerdictLine(RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))), conclusion());
     }
 
-    /** The reason for the verdict. */
     public String conclusion() {
         long found = rows.stream()
                 .filter(row -> row.search().counterexample() != null)
@@ -106,7 +91,6 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
         return earlierLength == null ? cex.steps().size() : earlierLength;
     }
 
-    /** The report as JSON. */
     public Record json() {
         Map<String, Double> seconds = new LinkedHashMap<>();
         rows.forEach(row -> seconds.put(row.search().bug().id(), Json.seconds(row.nanos())));
@@ -120,25 +104,16 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
     }
 
     /**
-     * The JSON report. The components of this record and of the records below become the JSON keys.
-     *
-     * @param left the bugs that were not searched because of an interrupt
+     * The components of these records become the JSON keys. {@code left} are the bugs that an interrupt has left out.
      */
     private record Document(
             String command, String verdict, long seed, List<String> left, List<BugJson> bugs, Timing timing) {}
 
-    /** The seconds spent in all, and on each bug. */
     private record Timing(double seconds, Map<String, Double> bugs) {}
 
     /**
-     * The result for one bug.
-     *
-     * @param breaks the invariant or rule that the bug must break, or {@code Agreement} if any failure counts
-     * @param preset the name of the machine configuration in which a search finds the bug
-     * @param steps the number of random steps that were run
-     * @param shortest the length of the shortest known counterexample
-     * @param before the length of the failing run before shrinking; null if the bug was not found
-     * @param after its length after shrinking
+     * {@code before} and {@code after} are the lengths around shrinking, and {@code shortest} that of the shortest
+     * known run.
      */
     private record BugJson(
             String bug,

@@ -20,16 +20,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Exports a run in the Informal Trace Format (ITF), the JSON format for traces of the Apalache and Quint model
- * checkers.
- *
- * <p>The trace has one state for boot and one after each step. Each state has three variables. {@code action} is the
- * step and its result, in one line. {@code spec} and {@code impl} are the states of the specification and of the
- * implementation. The {@code #meta} field of a state repeats the step, with each argument as a separate entry. The
- * private records below mirror the structure of the JSON document.
- *
- * <p>A reader of such traces, the library itf-py, makes a Python class of each record and each {@link Variant}. So all
- * names of types and fields must be valid in Python.
+ * Exports a run in the Informal Trace Format of Apalache and Quint: a state for boot and one after each step, with the
+ * variables {@code action}, {@code spec} and {@code impl}. The library itf-py makes a Python class of each record and
+ * {@link Variant}, so all names of types and fields must be valid in Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
@@ -45,23 +38,21 @@ public final class Itf {
 
     private record TraceState(@SerializedName("#meta") StateMeta meta, String action, Object spec, Object impl) {}
 
-    /** The step's fields are written beside {@code index}. The state at boot has no step. */
+    /** The state at boot has no step. */
     private record StateMeta(
             int index, @Json.Inline @Nullable StepMeta step) {}
 
     private record StepMeta(String action, Map<String, String> arguments, String result) {}
 
-    /** ITF's form for one case of a sum type, such as a sealed interface. {@code tag} is the name of the case. */
+    /** ITF's form for one case of a sum type. {@code tag} is the name of the case. */
     private record Variant(String tag, Object value) {}
 
     private Itf() {}
 
-    /** The trace of a counterexample, as a record that can be written as JSON. */
     public static Record of(Counterexample cex, RecordedRun recording) {
         return of(cex.id() + ".cex", cex.title(), cex.steps(), recording);
     }
 
-    /** The trace of any steps, failing or not. {@code source} names their file. */
     public static Record of(String source, String title, List<Counterexample.Step> steps, RecordedRun recording) {
         String status = recording.divergence() == null ? "ok" : "violation";
         return new Trace(
@@ -96,16 +87,13 @@ public final class Itf {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             arguments.put(arg.name(), OpText.value(arg, arg.of(op)));
         }
-        // A Raced is an operation during which another CPU interferes. Its race becomes one more argument.
         if (op instanceof Raced raced) {
             arguments.put(Raced.ARGUMENT, raced.race().text());
         }
         return arguments;
     }
 
-    /**
-     * Converts a value of the specification to ITF's types. Null and a member of a sealed interface become variants.
-     */
+    /** Null and a member of a sealed interface become variants. */
     private static Object toItf(@Nullable Object value) {
         return switch (value) {
             case null -> new Variant("Absent", Map.of());

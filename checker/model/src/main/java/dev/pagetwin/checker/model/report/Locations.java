@@ -25,8 +25,7 @@ public final class Locations {
     private Locations() {}
 
     /**
-     * Moves a failure of a user's design to the first of its source lines that the report names, or else to the top of
-     * its file. Returns {@code inSteps} for a built-in design, or if the source cannot be found.
+     * The design's first line that the report names, or its top. {@code inSteps} if it is built in or has no source.
      */
     public static TestResult.Location inDesign(Design design, List<String> reportLines, TestResult.Location inSteps) {
         if (Designs.isBuiltIn(design)) {
@@ -47,7 +46,6 @@ public final class Locations {
         return inSteps;
     }
 
-    /** Points at the failure in a file that pagetwin has just written. Each step gets its own line number too. */
     public static TestResult.Location of(Counterexample cex, String file) {
         CexPrinter.LineNumbers lines = CexPrinter.lineNumbers(cex);
         List<TestResult.Step> trace = new ArrayList<>();
@@ -60,12 +58,10 @@ public final class Locations {
         return new TestResult.Location(file, lines.divergence(), rule(cex.divergence()), trace);
     }
 
-    /** Points at line 1 of a file whose steps have failed in a replay. */
     public static TestResult.Location of(Divergence divergence, String file) {
         return new TestResult.Location(file, 1, rule(divergence), List.of());
     }
 
-    /** Points at line 1 of a file that cannot be read, or no longer reproduces its failure. */
     public static TestResult.Location ofStaleFile(String file) {
         return new TestResult.Location(file, 1, Sarif.STALE, List.of());
     }

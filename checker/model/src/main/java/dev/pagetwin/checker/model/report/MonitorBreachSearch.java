@@ -10,25 +10,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the call in a user's design that breaks a <em>monitor</em>, for {@link DesignEvidence}. A monitor is a rule
- * about the order of the hardware events in one step, such as PTE writes and TLB flushes.
+ * Finds the service call in a design that breaks a monitor: the monitor fails on the step's events up to the end of
+ * that call, but not on one event fewer.
  *
- * <p>The kernel calls the design's <em>hooks</em>, and a hook causes events by calling <em>services</em> (methods of
- * the kernel). To judge a service call, this class runs the monitor twice: on the step's events up to the end of that
- * call, and on one event fewer. The call is the culprit if only the first run breaks the monitor.
- *
- * @param recording a replay of the failure, which must have the states before and after the failing step
- * @param failingStep the number of the step that has broken the monitor
+ * @param recording must have the states before and after the failing step
  */
 record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingStep) {
-    /** The search gives up after this many service calls, because it runs the monitor again for each call. */
+    /** The search runs the monitor again for each call, so it gives up after this many. */
     private static final int MAX_CALLS_JUDGED = 2_000;
 
-    /**
-     * Returns the last service call in the user's own code that breaks the monitor.
-     *
-     * @param hooks the hook calls of the failing step, the latest first
-     */
+    /** Returns the last breaking call in the user's own code. {@code hooks} has the latest first. */
     Optional<TracedCall> findBreakingCall(List<TracedCall> hooks) {
         int callsJudged = 0;
         for (TracedCall hook : hooks) {
@@ -50,12 +41,7 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
         return Optional.empty();
     }
 
-    /**
-     * Whether the service call with this index has caused a hardware event, such as a PTE write or a TLB flush. A
-     * call's {@code events()} is the number of events that the step had logged when the call returned. So a call has
-     * caused an event if its number is higher than that of the call before. The first call of a hook has no call before
-     * it, and is assumed to have caused an event if it is a write.
-     */
+    /** A hook's first call has no count to compare with, and is assumed to have caused an event if it is a write. */
     private static boolean hasCausedEvent(List<TracedCall> services, int index) {
         TracedCall service = services.get(index);
         return index == 0
@@ -63,15 +49,11 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
                 : service.events() > services.get(index - 1).events();
     }
 
-    /** Whether the monitor holds before the code's event number {@code count}, and is broken after that event. */
     private boolean startsToBreak(int count) {
         return count > 0 && isBrokenAfter(count) && !isBrokenAfter(count - 1);
     }
 
-    /**
-     * Whether the monitor would be broken if the step's code had stopped after {@code count} events. Events that do not
-     * come from the step's code (see {@link #isCausedByCode}) are not counted, and are all kept.
-     */
+    /** Events that do not come from the step's code are not counted, and are all kept. */
     private boolean isBrokenAfter(int count) {
         List<HardwareEvent> events = new ArrayList<>();
         int counted = 0;
@@ -89,11 +71,7 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
         return !checks.broken().isEmpty();
     }
 
-    /**
-     * Whether the step's own code has caused the event. The other events are a PTE update by the hardware
-     * ({@code Marked}), what a lockless reader on another CPU saw ({@code Held} and {@code ReadLockless}), and
-     * descriptions of the final state ({@code EndedClean} and {@code BlockAfterStep}).
-     */
+    /** The other events come from the hardware, from a lockless reader, or describe the final state. */
     private static boolean isCausedByCode(HardwareEvent event) {
         return !(event instanceof HardwareEvent.Marked
                 || event instanceof HardwareEvent.Held

@@ -83,10 +83,7 @@ final class ObjectDescriptions {
         return expected;
     }
 
-    /**
-     * Describes each refcount, mapcount and swap count as an object of its own. The counts follow from the rest of the
-     * state, so reports show them only if the two sides disagree.
-     */
+    /** The counts follow from the rest of the state, so reports show them only if the two sides disagree. */
     static Map<TimelineKind.Key, List<String>> describeCounters(
             RecordedRun.StepSnapshot snapshot, RecordedRun.Side side) {
         ObjectDescriptions descriptions = new ObjectDescriptions(snapshot);
@@ -98,10 +95,6 @@ final class ObjectDescriptions {
         return descriptions.attributesByObject;
     }
 
-    /**
-     * Adds an object. Its key holds its kind, its name, such as "p0 refcount", and the id that it is about, such as p0.
-     * By that id, a report tells whether the object has to do with the failure.
-     */
     private void put(TimelineKind.Key object, String... attributes) {
         attributesByObject.put(object, List.of(attributes));
     }
@@ -111,7 +104,7 @@ final class ObjectDescriptions {
         put(TimelineKind.COUNTER.key(name, id), String.valueOf(count));
     }
 
-    /** Adds a process, its system call in progress, and each of its addresses. The process need not exist. */
+    /** The process need not exist. */
     private void addProcess(Machine m, MmId id) {
         Mm mm = m.mms().get(id);
         put(TimelineKind.MM.key(id.symbol()), mm == null ? "does not exist" : "exists");
@@ -194,7 +187,6 @@ final class ObjectDescriptions {
         return m.bounds().profile().save() == Profile.SaveAt.UNMAP ? "none that a swap-in finds" : "none";
     }
 
-    /** Adds each page of the model's only shmem file. */
     private void addSharedFile(Machine m) {
         for (Offset offset : m.bounds().offsetIds()) {
             FileEntry entry = m.file().entries().get(offset);
@@ -210,7 +202,6 @@ final class ObjectDescriptions {
         });
     }
 
-    /** Adds each block of dynamic tag storage (RAM that holds either tags or data), and any storage that has leaked. */
     private void addTagStorage(Machine m, Accounting accounting) {
         // The two sides may disagree on where the blocks begin.
         for (Pfn frame : m.managed() ? m.bounds().pfns() : List.<Pfn>of()) {
@@ -278,7 +269,6 @@ final class ObjectDescriptions {
         if (pin == null) {
             return "not pinned";
         }
-        // placed() is false if the pinned address has since been unmapped or moved. The page is then "elsewhere".
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
     }
 
@@ -314,7 +304,6 @@ final class ObjectDescriptions {
             // The destination is allocated, but nothing was copied yet.
             return "to be copied to " + to.page().plus(index);
         }
-        // The data has been copied. moved() says whether the destination has also replaced the source already.
         return (to.moved() ? "moved to " : "copied to ") + to.page().plus(index);
     }
 
@@ -331,7 +320,6 @@ final class ObjectDescriptions {
         return "data " + Integer.toHexString(data);
     }
 
-    /** The tags of a page, with runs of equal tags abbreviated. */
     static String tagsText(Page page) {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";

@@ -17,29 +17,18 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/**
- * Builds the timelines of a failure's report. An {@link ObjectTimeline} lists the steps that have changed one object,
- * such as a PTE, page or swap slot. This class describes every object in words after each step (see
- * {@link ObjectDescriptions}), and notes where a description changes. For example, if swap slot 0 is allocated in step
- * 3 and freed in step 9, its timeline reads:
- *
- * <pre>
- * s0  3: in-use   9: free
- * </pre>
- */
+/** Builds each {@link ObjectTimeline} of a report, by comparing the {@link ObjectDescriptions} after each step. */
 public final class ObjectTimelines {
-    /** The text report shows at most this many timelines. */
     private static final int MAX_TIMELINES_IN_TEXT = 24;
 
     private ObjectTimelines() {}
 
-    /** The timelines of all objects that changed. */
     public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
         List<ObjectTimeline> timelines = new ArrayList<>();
         timelines.addAll(findChanges(recording, ObjectTimelines::commonObjects).timelines());
         timelines.addAll(findChanges(recording, ObjectTimelines::contpteBlocks).timelines());
         timelines.addAll(ContpteTimelines.flushTimeline(recording));
-        // A count, such as a refcount, follows from the rest of the state. It is of interest only if it goes wrong.
+        // A count follows from the rest of the state, so it is of interest only if it goes wrong.
         timelines.addAll(findChanges(recording, ObjectTimelines::counters).timelinesWhereSidesDiffer());
         return List.copyOf(timelines);
     }
@@ -57,7 +46,6 @@ public final class ObjectTimelines {
         return state;
     }
 
-    /** Describes some kinds of object after each step, and compares each description with the previous one. */
     private static ChangeLog findChanges(RecordedRun recording, Function<StepSnapshot, Descriptions> describer) {
         List<StepSnapshot> snapshots = recording.snapshots();
         ChangeLog log = new ChangeLog(describer.apply(snapshots.get(0)));
@@ -67,7 +55,6 @@ public final class ObjectTimelines {
         return log;
     }
 
-    /** The objects that specification and implementation both have, such as PTEs, pages and swap slots. */
     private static Descriptions commonObjects(StepSnapshot snapshot) {
         return Descriptions.ofBothSides(snapshot, side -> ObjectDescriptions.describeObjects(snapshot, side));
     }
@@ -88,16 +75,7 @@ public final class ObjectTimelines {
         return blocks;
     }
 
-    /**
-     * Keeps the {@code limit} most relevant timelines, in their original order. The criteria, in order, prefer:
-     *
-     * <ol>
-     *   <li>timelines of objects that the failure is about;
-     *   <li>timelines in which specification and implementation differ;
-     *   <li>timelines that cover many pages, such as that of a contpte block;
-     *   <li>timelines whose last change is later.
-     * </ol>
-     */
+    /** Keeps the {@code limit} most relevant timelines, in their original order. */
     public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
         Comparator<Boolean> trueFirst = Comparator.reverseOrder();
         Comparator<Integer> latestFirst = Comparator.reverseOrder();
@@ -111,7 +89,6 @@ public final class ObjectTimelines {
         return timelines.stream().filter(kept::contains).toList();
     }
 
-    /** The timelines for the text report, as lines of at most {@value Wrap#WIDTH} characters. */
     static List<String> lines(RecordedRun recording) {
         List<ObjectTimeline> changed = ofChangedObjects(recording);
         // Of a long run, the report shows only the steps that have to do with the failure.
@@ -129,7 +106,6 @@ public final class ObjectTimelines {
         return lines;
     }
 
-    /** Puts the names of the objects in one column, and their changes beside them. */
     private static List<String> format(List<ObjectTimeline> timelines) {
         int nameWidth = timelines.stream()
                 .mapToInt(timeline -> timeline.name().length())
@@ -147,7 +123,6 @@ public final class ObjectTimelines {
         return lines;
     }
 
-    /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
     private static String describeOmissions(RecordedRun recording, int hiddenTimelines) {
         List<String> parts = new ArrayList<>();
         if (recording.firstRecordedStep() > 0) {
@@ -159,18 +134,12 @@ public final class ObjectTimelines {
         return parts.isEmpty() ? "" : "Left out: " + String.join(", and ", parts) + ".";
     }
 
-    /**
-     * The attributes of some objects after one step. An {@link Attribute} is a text such as "dirty", with a second text
-     * if the implementation differs from the specification.
-     */
     private static final class Descriptions {
         final Map<Key, List<Attribute>> byObject = new LinkedHashMap<>();
 
-        /** Describes the specification's state and the implementation's, and pairs up their attributes. */
         static Descriptions ofBothSides(StepSnapshot snapshot, Function<Side, Map<Key, List<String>>> describer) {
             Map<Key, List<String>> spec = describer.apply(snapshot.spec());
-            // If the implementation's state could not be read (null), no differences are shown. If it is the same
-            // object as the specification's, there are none.
+            // Null means that the implementation's state could not be read.
             Side implSide = snapshot.impl();
             boolean mayDiffer = implSide != snapshot.spec();
             Map<Key, List<String>> impl = (implSide != null && mayDiffer) ? describer.apply(implSide) : spec;
@@ -194,12 +163,10 @@ public final class ObjectTimelines {
         }
     }
 
-    /** Collects the changes of each object, step by step. */
     private static final class ChangeLog {
         private final Map<Key, List<Attribute>> latest = new LinkedHashMap<>();
         private final Map<Key, List<Change>> changesByObject = new LinkedHashMap<>();
 
-        /** The objects on which specification and implementation have differed after some step. */
         private final Set<Key> everDiffering = new HashSet<>();
 
         ChangeLog(Descriptions initial) {
@@ -227,7 +194,6 @@ public final class ObjectTimelines {
             }
         }
 
-        /** A timeline for each object that has changed. */
         List<ObjectTimeline> timelines() {
             return timelinesOf(changesByObject.keySet());
         }

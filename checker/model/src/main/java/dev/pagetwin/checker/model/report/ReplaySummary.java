@@ -8,13 +8,9 @@ import java.util.Map;
 /**
  * The results of replaying counterexamples, pagetwin's own or the user's, with which a check begins.
  *
- * @param filesReplayed the number of files that were replayed
- * @param filesAsExpected the number of those that gave the expected result
  * @param unexpectedResults a line for each of the others, except for the replays that the random search has run
  * @param caughtByBugId for each seeded bug, whether a file has reproduced it; empty if {@code ranOnChosenDesign}
- * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran
- *     on the design that it names, where it must fail if it names a seeded bug, and otherwise pass
- * @param skippedByReason the number of skipped files, by reason
+ * @param ranOnChosenDesign false if each file ran on the design that it names
  */
 public record ReplaySummary(
         int filesReplayed,
@@ -24,7 +20,6 @@ public record ReplaySummary(
         boolean ranOnChosenDesign,
         Map<String, Integer> skippedByReason) {
 
-    /** How many files were replayed, failed and were skipped, with the reasons for skipping. */
     public String countsAndReasons() {
         StringBuilder text = new StringBuilder(Phrases.count(filesReplayed, "counterexample") + " replayed, "
                 + (filesReplayed - filesAsExpected) + " failed, "
@@ -33,12 +28,10 @@ public record ReplaySummary(
         return text.toString();
     }
 
-    /** The number of seeded bugs reproduced. */
     public long reproducedBugCount() {
         return caughtByBugId.values().stream().filter(caught -> caught).count();
     }
 
-    /** The bugs that no counterexample shows. */
     public List<String> bugsNotReproduced() {
         List<String> uncaught = new ArrayList<>();
         caughtByBugId.forEach((id, caught) -> {

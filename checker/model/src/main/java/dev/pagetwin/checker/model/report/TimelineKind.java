@@ -8,7 +8,6 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The type of object that a timeline follows. */
 public enum TimelineKind {
     MM("process"),
     CALL("in progress"),
@@ -26,7 +25,6 @@ public enum TimelineKind {
     /** Ghost state: what was stored at an address or a file offset. Only the specification remembers it. */
     EXPECTED("");
 
-    /** Identifies one object. The components are those of its {@link ObjectTimeline}. */
     record Key(TimelineKind kind, String name, List<String> symbols) {}
 
     private final String words;
@@ -40,7 +38,6 @@ public enum TimelineKind {
         return words;
     }
 
-    /** The key of an object of this type, whose name has these ids. */
     Key key(String name, Id... ids) {
         return new Key(this, name, Stream.of(ids).map(Id::symbol).toList());
     }

@@ -27,21 +27,14 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Replays steps for a failure's report, and records what happens within each step. A {@link Twin} runs the
- * specification side by side with the implementation under test, which is called the <em>design</em>.
- *
- * <p>What is recorded depends on the design: see {@link HookCallLog} and {@link HardwareUpdateLog}.
- */
+/** Replays steps on a {@link Twin} for a failure's report, and records what happens within each. */
 final class TracedTwin {
     private final StepLog log;
 
     private final Twin twin;
 
-    /** Takes steps on the twin, and checks each. */
     private final LiveRun checkedRun;
 
-    /** The sizes of the machine. */
     private final Geometry geometry;
 
     private final KernelView view;
@@ -67,61 +60,42 @@ final class TracedTwin {
         return view;
     }
 
-    /** The failure of the last checked step, or null. */
     @Nullable
     Divergence divergence() {
         return checkedRun.divergence();
     }
 
-    /**
-     * Runs one step on the specification and the design, checks it, and returns its record.
-     *
-     * @param stepsInRun the length of the whole run. A long run compares whole states only at intervals
-     * @param level how much detail to record
-     */
+    /** A long run compares whole states only at intervals, so this needs {@code stepsInRun}. */
     TracedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
         log.start(level);
         checkedRun.withReplayLength(stepsInRun).take(op);
         TracedStep recorded = log.stop();
         if (hasFailedProgressCheck()) {
-            // A record also lists queries: the calls with which the checker reads the design's state after the step.
-            // The progress check has taken further steps and read those states too. A reader would take its queries
-            // for this step's, so drop them all.
+            // The progress check has queried further states. A reader would take its queries for this step's.
             return new TracedStep(recorded.hooks(), /* queries= */ List.of());
         }
         return recorded;
     }
 
-    /**
-     * Runs one step on the design alone, and returns its record. If the design throws, the exception is ignored,
-     * because the run is already known to fail.
-     */
+    /** An exception of the design is ignored, because the run is already known to fail. */
     TracedStep stepImplementationOnly(Op op, CallTracer.Level level) {
         log.start(level);
         getOrNullIfThrown(() -> twin.implementation().run(op));
         return log.stop();
     }
 
-    /**
-     * Whether the last step has failed the <em>progress check</em>. That check runs further steps, to see whether every
-     * system call can finish and all memory can be freed.
-     */
     private boolean hasFailedProgressCheck() {
         Divergence divergence = checkedRun.divergence();
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
-    /**
-     * Runs the steps of a failed progress check again, and records their hook calls. These steps show how a user's
-     * design gets stuck or leaks. Returns an empty list if that check has not failed, or if hooks are not recorded.
-     */
+    /** Empty if the progress check has not failed, or if hooks are not recorded. */
     List<RecordedRun.ProgressCheckStep> repeatProgressCheck() {
         boolean recordsHooks = log instanceof HookCallLog;
         if (!recordsHooks || !hasFailedProgressCheck()) {
             return List.of();
         }
-        // A Divergence does not keep the check's steps, so search for them again. A design that behaves as it did the
-        // first time gives the same stall.
+        // A Divergence does not keep the check's steps, so search for them again.
         Stall stall = twin.implementation().findStall();
         if (stall == null) {
             return List.of();
@@ -131,9 +105,9 @@ final class TracedTwin {
                 .toList();
     }
 
-    /** Runs code that calls the design. Returns null if the design makes it throw, so that a report is still made. */
+    /** Returns null if the design makes the code throw, so that a report is still made. */
     <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
-        // If the design loops for ever, the hang detector makes it throw. The limit depends on the machine's size.
+        // If the design loops for ever, the hang detector makes it throw.
         HangDetector.resetBudget(geometry);
         try {
             return code.get();
@@ -143,23 +117,19 @@ final class TracedTwin {
         }
     }
 
-    /** Resets the hang detector, and rethrows if the cause is a limit of pagetwin or a full heap. */
     private static void rethrowUnlessDesignIsAtFault(Throwable e) {
         CaughtExceptions.findRealFailure(e);
     }
 
-    /** Records what happens within one step. */
     private interface StepLog {
         void start(CallTracer.Level level);
 
         TracedStep stop();
     }
 
-    /** For a user's design: notes each call of its <em>hooks</em>, the methods that the kernel calls. */
     private record HookCallLog(CallTracer tracer) implements StepLog {
         static HookCallLog attachTo(Implementation implementation, CallTracer tracer) {
             implementation.setStepListener(tracer);
-            // With each call, the tracer notes how many hardware events, such as TLB flushes, the step has had so far.
             tracer.countEventsBy(implementation::eventCount);
             return new HookCallLog(tracer);
         }
@@ -175,10 +145,7 @@ final class TracedTwin {
         }
     }
 
-    /**
-     * For any other design: notes each time that a racing access of another CPU makes a PTE young or dirty. A report
-     * lists these updates like hook calls.
-     */
+    /** For a design without a tracer: notes each time that a racing access makes a PTE young or dirty. */
     private static final class HardwareUpdateLog implements StepLog, StepListener {
         private final List<TracedCall> updates = new ArrayList<>();
         private boolean isStepWanted;

@@ -11,12 +11,8 @@ import dev.pagetwin.spec.state.Id;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs an operation of the specification on the implementation, by calling the matching method of its kernel. There is
- * one binding for each kind of {@link Op}, except the bulk steps, which {@link BulkCalls} runs.
- *
- * <p>The method is found by name, through a field of {@link Kernel}: the operation {@code Reclaim.Unmap} is bound to
- * {@code kernel.reclaim.unmap}, and {@code Mmap} to {@code kernel.mmap.mmap}. For speed, {@code BindingCompiler}
- * generates a subclass for each kind at run time.
+ * Calls the kernel's method for one kind of {@link Op}, found by name: {@code Reclaim.Unmap} is bound to
+ * {@code kernel.reclaim.unmap}. For speed, {@code BindingCompiler} generates a subclass for each kind at run time.
  */
 public abstract class Binding {
     private static final ClassValue<Binding> BY_TYPE = new ClassValue<>() {
@@ -29,8 +25,7 @@ public abstract class Binding {
     Binding() {}
 
     /**
-     * The binding for the operation's class. If the operation is wrapped in a {@link Raced}, which adds a concurrent
-     * action of another CPU, the wrapped operation counts.
+     * For a {@link Raced}, the wrapped operation counts.
      *
      * @throws IllegalStateException if the operation has no matching method
      */
@@ -38,52 +33,37 @@ public abstract class Binding {
         return BY_TYPE.get(Raced.withoutRace(op).getClass());
     }
 
-    /**
-     * Restarts the {@link HangDetector}, which aborts an endless loop, and calls the kernel's method with the
-     * operation's arguments. A {@link Raced} wrapper is ignored. Returns the method's {@code ResultCode}.
-     */
+    /** Returns the method's {@code ResultCode}. A {@link Raced} wrapper is ignored. */
     final long callWithHangDetection(Kernel kernel, Op op) {
         HangDetector.resetBudget(kernel.geometry());
         return call(kernel, Raced.withoutRace(op));
     }
 
-    /** Calls the method. Unlike {@link #callWithHangDetection}, this does not restart the {@link HangDetector}. */
+    /** Does not restart the {@link HangDetector}. */
     abstract long call(Kernel kernel, Op op);
 
     /**
-     * Checks that the kernel rejects the same operations as the specification, for the same reasons. The kernel is
-     * called only with the operations that the specification rejects.
+     * Whether the kernel rejects what the specification rejects among {@code ops[from..to)}, for the same reasons.
      *
-     * @param from the first index of {@code ops} to check
-     * @param to the index after the last to check
-     * @param spec the specification's current state
-     * @param reasons receives, for each operation, the ordinal of the specification's {@link Rejection}, or {@link
-     *     QuickChecks#NOT_REJECTED} if the specification accepts it
-     * @return whether the kernel gave the same rejections; if not, {@code reasons} is incomplete
+     * @param reasons gets each rejection's ordinal, or {@link QuickChecks#NOT_REJECTED}. Incomplete if this returns
+     *     false
      */
     abstract boolean rejectsAlike(Kernel kernel, Op[] ops, int from, int to, Machine spec, int[] reasons);
 
     // ---- conversions that the generated subclasses call
 
-    /** The ordinal of a rejection, or {@link QuickChecks#NOT_REJECTED} if there is none. */
     static int ordinal(@Nullable Rejection reason) {
         return reason == null ? QuickChecks.NOT_REJECTED : reason.ordinal();
     }
 
-    /** Whether an allocation failure is to be injected. For a kernel method that takes this as a boolean. */
     static boolean fails(Op.Alloc alloc) {
         return alloc.injects();
     }
 
-    /**
-     * Says which allocations are to fail: the nth, and if {@code lasting}, all later ones. For a kernel method that
-     * allocates several times.
-     */
     static FailNth failNth(Op.Alloc alloc) {
         return alloc.injects() ? new FailNth(alloc.nth(), alloc.lasting()) : FailNth.NEVER;
     }
 
-    /** Converts the id of a process, page or slot to the number that the implementation uses. */
     static int index(@Nullable Id id) {
         return id == null ? Kernel.NONE : id.index();
     }

@@ -20,36 +20,10 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Generates the {@link Binding} subclass for one kind of operation, as bytecode written with the ASM library. A binding
- * takes an operation of the specification, which is a record, and calls the implementation's method of the same name.
- *
- * <p>The reason is speed. An exhaustive search tries every operation in every state. Most operations are rejected at
- * once, so a reflective or virtual call would cost more than the operation itself. A generated class makes only direct
- * calls. For the operation {@code Zap}, it amounts to this:
- *
- * <pre>
- * long call(Kernel kernel, Op op) {
- *     return kernel.zap.zap(Binding.index(((Zap) op).mm()));
- * }
- * boolean rejectsAlike(Kernel kernel, Op[] ops, int i, int end, Machine spec, int[] reasons) {
- *     while (i &lt; end) {
- *         Zap op = (Zap) ops[i];
- *         Rejection reason = op.guard(spec); // why the specification rejects op, or null
- *         reasons[i] = Binding.ordinal(reason); // an output, so that the caller need not ask again
- *         i++;
- *         if (reason != null &amp;&amp; !isRejected(call(kernel, op), reason)) {
- *             return false;
- *         }
- *     }
- *     return true;
- * }
- * </pre>
- *
- * <p>{@code call} runs one operation on the kernel. {@code rejectsAlike} checks that the kernel rejects each operation
- * that the specification rejects, and for the same reason.
+ * Generates the {@link Binding} subclass for one kind of operation with ASM. An exhaustive search tries every operation
+ * in every state, and most are rejected at once, so a reflective or virtual call would cost more than the operation.
  */
 final class BindingCompiler {
-    /** The JVM's internal name of the superclass. */
     private static final String BINDING = Type.getInternalName(Binding.class);
 
     private static final Variable THIS = Variable.object(0);
@@ -57,7 +31,6 @@ final class BindingCompiler {
     /** The first parameter of {@code call} and of {@code rejectsAlike}. */
     private static final Variable KERNEL = Variable.object(1);
 
-    /** The record class of the operation, such as {@code Reclaim.Unmap}. */
     private final Class<?> opClass;
 
     private final ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_FRAMES);
@@ -66,11 +39,7 @@ final class BindingCompiler {
         this.opClass = opClass;
     }
 
-    /**
-     * Generates and instantiates the binding for an operation's class.
-     *
-     * @throws IllegalStateException if the operation has no matching method
-     */
+    /** @throws IllegalStateException if the operation has no matching method */
     static Binding compile(Class<?> opClass) {
         try {
             Class<?> compiled = MethodHandles.lookup()
@@ -86,7 +55,6 @@ final class BindingCompiler {
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no interfaces
     private byte[] classFile() throws ReflectiveOperationException {
-        // Declares, for example, "final class BindingOfZap extends Binding".
         writer.visit(Opcodes.V17, Opcodes.ACC_FINAL, BINDING + "Of" + opClass.getSimpleName(), null, BINDING, null);
         writeConstructor();
         writeCall();
@@ -101,7 +69,6 @@ final class BindingCompiler {
         code.end();
     }
 
-    /** Writes {@link Binding#call}. */
     private void writeCall() throws ReflectiveOperationException {
         Variable op = Variable.object(2);
         Code code = beginOverride("call");
@@ -113,7 +80,6 @@ final class BindingCompiler {
         code.end();
     }
 
-    /** Writes {@link Binding#rejectsAlike}. */
     private void writeRejectsAlike() throws ReflectiveOperationException {
         // The parameters after the kernel, and then two local variables.
         Variable ops = Variable.object(2);
@@ -166,10 +132,7 @@ final class BindingCompiler {
         code.end();
     }
 
-    /**
-     * Writes the call of the kernel's method, such as {@code kernel.zap.zap(Binding.index(op.mm()))}. Each component of
-     * the operation's record becomes one argument, converted to the type that the method takes.
-     */
+    /** Writes a call such as {@code kernel.zap.zap(Binding.index(op.mm()))}, with an argument for each component. */
     private void writeKernelCall(Code code, Variable op) throws ReflectiveOperationException {
         // Reclaim.Unmap calls kernel.reclaim.unmap(), and Zap, which is not nested, calls kernel.zap.zap().
         Class<?> enclosing = opClass.getEnclosingClass();
@@ -186,14 +149,9 @@ final class BindingCompiler {
         code.invoke(method);
     }
 
-    /**
-     * Writes the conversion of a component's value, on top of the stack, to the type that the kernel's method takes.
-     */
     private static void convertArgument(Code code, RecordComponent component, Method method, Class<?> to)
             throws NoSuchMethodException {
         Class<?> from = component.getType();
-        // An id becomes its index. An Op.Alloc says whether an allocation fails. A kernel method takes that either
-        // as a boolean, or as a FailNth, which says which of several allocations fails.
         if (Id.class.isAssignableFrom(from) && to == int.class) {
             code.invoke(findMethod(Binding.class, "index"));
         } else if (from == Op.Alloc.class && to == boolean.class) {
@@ -207,7 +165,6 @@ final class BindingCompiler {
         }
     }
 
-    /** Finds the method that is named like the operation, in the class of a field such as {@code kernel.reclaim}. */
     private Method findKernelMethod(Class<?> subsystem, int arguments) throws NoSuchMethodException {
         String name = lowerCamelName(opClass);
         for (Method method : subsystem.getMethods()) {
@@ -218,7 +175,6 @@ final class BindingCompiler {
         throw new NoSuchMethodException(subsystem.getName() + "." + name + " with " + arguments + " arguments");
     }
 
-    /** Begins a method that overrides {@link Binding}'s method of this name. */
     private Code beginOverride(String name) throws NoSuchMethodException {
         return beginMethod(name, Type.getMethodDescriptor(findMethod(Binding.class, name)));
     }
@@ -238,13 +194,12 @@ final class BindingCompiler {
         throw new NoSuchMethodException(owner.getName() + "." + name);
     }
 
-    /** Gives {@code addToSwap} for the class {@code Reclaim.AddToSwap}. */
     private static String lowerCamelName(Class<?> type) {
         String name = type.getSimpleName();
         return name.substring(0, 1).toLowerCase(Locale.ROOT) + name.substring(1);
     }
 
-    /** A variable of a generated method. The JVM numbers them: 0 is {@code this}, then come parameters and locals. */
+    /** The JVM numbers variables: 0 is {@code this}, then come parameters and locals. */
     private record Variable(int number, int loadOpcode) {
         static Variable object(int number) {
             return new Variable(number, Opcodes.ALOAD);
@@ -255,7 +210,6 @@ final class BindingCompiler {
         }
     }
 
-    /** Writes the instructions of one method. An instruction takes its operands from the JVM's stack. */
     private record Code(MethodVisitor out) {
         void push(Variable... variables) {
             for (Variable variable : variables) {
@@ -283,7 +237,6 @@ final class BindingCompiler {
                     Type.getDescriptor(field.getType()));
         }
 
-        /** Calls a static or virtual method. */
         void invoke(Method method) {
             int opcode = Modifier.isStatic(method.getModifiers()) ? Opcodes.INVOKESTATIC : Opcodes.INVOKEVIRTUAL;
             out.visitMethodInsn(
@@ -320,7 +273,7 @@ final class BindingCompiler {
             out.visitInsn(opcode);
         }
 
-        /** Ends the method. ASM computes the sizes of its stack and its locals, and ignores the two zeros. */
+        /** ASM computes the sizes of the stack and the locals, and ignores the two zeros. */
         void end() {
             out.visitMaxs(0, 0);
         }

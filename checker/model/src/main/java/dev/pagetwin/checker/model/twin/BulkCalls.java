@@ -11,24 +11,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs the {@link Bulk} steps on the implementation's kernel. A bulk step is a whole system call over a range of pages.
- * Tests on large machines use it in place of thousands of single steps. One special bulk step tests snapshots, the
- * saved copies of the kernel's state.
- */
+/** Runs the {@link Bulk} steps on the implementation's kernel. */
 final class BulkCalls {
     private final Kernel kernel;
 
-    /** The snapshot that the last snapshot step has taken; null before the first. */
     private @Nullable Snapshot previous;
 
     BulkCalls(Kernel kernel) {
         this.kernel = kernel;
     }
 
-    /** Calls the kernel's method for the step, and returns its {@code ResultCode}. */
     long run(Bulk step) {
-        // Start a new count of loop iterations, so that an endless loop in this call is noticed.
         HangDetector.resetBudget(kernel.geometry());
         var bulk = kernel.bulk();
         return switch (step) {
@@ -76,11 +69,7 @@ final class BulkCalls {
         };
     }
 
-    /**
-     * Uses snapshots in each way that the exhaustive search does. Saves the current state, and packs it into an array.
-     * Then restores the state of the previous snapshot step. Finally restores the current state from the array, so that
-     * the kernel ends as it began.
-     */
+    /** Uses snapshots in each way that the exhaustive search does. The kernel ends as it began. */
     private void testSnapshots() {
         Snapshot saved;
         try {

@@ -6,17 +6,11 @@ import dev.pagetwin.spec.refinement.Refinement;
 public enum Compare {
     /** Results, states, invariants, hardware event monitors and the implementation's internal consistency. */
     STATE,
-    /**
-     * Only what every design must guarantee, such as that no tag is lost. Where {@link Refinement} leaves a choice to
-     * the design, the specification follows that choice.
-     */
+    /** Only the promises. Where {@link Refinement} leaves a choice to the design, the specification follows it. */
     REFINEMENT,
-    /** Only the results of steps, also those of the kernel's internal steps. Used for some seeded bugs. */
+    /** Only the results of steps, also those of the kernel's internal steps. */
     RESULTS,
-    /**
-     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. Used to replay a counterexample
-     * in which a call cannot finish or memory leaks.
-     */
+    /** {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. */
     PROGRESS;
 
     /** Whether a design may make its own legal choices, which the specification then follows. */

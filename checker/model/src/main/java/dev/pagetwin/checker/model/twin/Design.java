@@ -12,37 +12,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The thing under test: a scheme for managing memory tags. A design boots model kernels that implement its scheme. It
- * may be pagetwin's own implementation (the <em>reference</em>), a built-in variant of it, a user's Java class, or C
- * files of Linux.
- *
- * <p>Only {@link #name} and {@link #boot} are required. The other methods describe the design to the searches and the
- * reports, and their defaults fit a small variant of the reference.
- *
- * <p>In the parameters, {@code Bounds} is the size and configuration of a machine, and {@code Compare} says how
- * strictly the design is compared with the specification.
+ * The thing under test, which boots model kernels: the reference, a built-in variant, a user's Java class, or C files
+ * of Linux. Only {@link #name} and {@link #boot} are required. The defaults fit a small variant of the reference.
  */
 public interface Design {
-    /** The design's name, such as {@code mte}. */
     String name();
 
-    /** Boots a model kernel on a machine with this size and configuration. */
     Kernel boot(Bounds bounds);
 
     // ---- which machines and steps the design is tested with
 
-    /**
-     * Returns the closest configuration of swap and tag handling that the design supports. For example, SPARC's design
-     * changes every profile so that tags are saved when a page is unmapped.
-     */
+    /** The closest profile that the design supports. For example, SPARC always saves tags at unmap. */
     default Profile adaptProfile(Profile profile) {
         return profile;
     }
 
-    /**
-     * The CPU models on which the design is tested with contpte. A design that uses the reference's page table code
-     * needs only the default.
-     */
+    /** The CPU models for tests with contpte. The reference's page table code needs only the default. */
     default List<Cpu> cpus() {
         return List.of(Cpu.DEFAULT);
     }
@@ -52,58 +37,39 @@ public interface Design {
         return null;
     }
 
-    /**
-     * Whether the design has its own code for dynamic tag storage, which is RAM that holds either tags or data. If so,
-     * a litmus test (a short script of system calls) runs on a machine with such RAM.
-     */
+    /** Whether the design has its own code for dynamic tag storage. Litmus tests then run on such a machine. */
     default boolean managesTagStorage() {
         return false;
     }
 
-    /** Whether the design's code has a trylock. Some steps are then also run with the lock held by another task. */
+    /** Whether the design has a trylock. Some steps are then also run with the lock held by another task. */
     default boolean triesLocks() {
         return false;
     }
 
-    /**
-     * Whether the design replaces only arch hooks, and uses the reference's core mm code. Such a design rejects exactly
-     * the steps that the reference rejects.
-     */
+    /** Whether the design keeps the reference's core mm, and so rejects exactly the same steps. */
     default boolean hasOnlyArchHooks() {
         return false;
     }
 
-    /**
-     * Narrower than {@link #hasOnlyArchHooks}: whether the design has no hooks for page tables or for dynamic tag
-     * storage. Its main job is then to store the tags of swapped-out pages.
-     */
+    /** Narrower than {@link #hasOnlyArchHooks}: there are no hooks for page tables or dynamic tag storage. */
     default boolean onlyStoresSwapTags() {
         return false;
     }
 
     // ---- what a search may assume
 
-    /**
-     * Whether the only state that the design adds to the kernel is one set of saved tags per swap slot. If so, a search
-     * may use <em>symmetry reduction</em>: it treats states as one if they differ only in the numbering of processes,
-     * pages or slots.
-     */
+    /** Whether the design's only state is the saved tags of each swap slot, which allows symmetry reduction. */
     default boolean addsOnlyTagsPerSlot() {
         return true;
     }
 
-    /**
-     * Whether the design's author declares that the design behaves the same for every numbering of processes, pages and
-     * slots. That allows symmetry reduction too, whatever extra state the design has.
-     */
+    /** Whether the author declares that numbering does not matter, which allows symmetry reduction with any state. */
     default boolean declaresSymmetry() {
         return false;
     }
 
-    /**
-     * With dynamic tag storage, one block of RAM holds the tags of several pages, say p0 and p1. Returns whether the
-     * design is known to behave the same if those pages change places. Symmetry reduction may then exchange them.
-     */
+    /** Whether symmetry reduction may exchange the pages that share a block of tag storage. */
     default boolean treatsPagesOfBlockAlike() {
         return false;
     }
@@ -111,33 +77,23 @@ public interface Design {
     /** Throws {@code Unsupported} if the design is known to have infinitely many states. */
     default void checkFinite() {}
 
-    /**
-     * Roughly how many times slower a step of this design is than a step of the reference. For a slow design, the
-     * shrinking of a failed run tries fewer candidates.
-     */
+    /** Roughly how many times slower a step is than the reference's. Shrinking then tries fewer candidates. */
     default int stepCost() {
         return 1;
     }
 
     // ---- what decides the verdict, besides the steps
 
-    /** What the runs so far have tested of the design, and what they have not. */
     default DesignScope scope() {
         return DesignScope.NO_REMARKS;
     }
 
-    /**
-     * For a design that is patched code: whether the unpatched code fails this run too. If so, the patch is not to
-     * blame, and the failure is neither reported nor accepted as a result of shrinking. Must be thread-safe.
-     */
+    /** Whether the unpatched code fails this run too, so that the patch is not to blame. Must be thread-safe. */
     default boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return false;
     }
 
-    /**
-     * Tells the design that a random run or a replay has ended, so that it can leave failed runs out of its code
-     * coverage. Called on the thread of that run.
-     */
+    /** Lets the design leave failed runs out of its code coverage. Called on the thread of the run. */
     default void runEnded(boolean passed) {}
 
     /** The exception to throw if the same steps pass in one run and fail in another. */
@@ -157,14 +113,10 @@ public interface Design {
         return "replay";
     }
 
-    /** Where the design's code comes from. */
     default DesignOrigin origin() {
         return DesignOrigin.BUILT_IN;
     }
 
-    /**
-     * Gives access to what the design's code does while it runs: its calls, its output and the lines that it covers.
-     */
     default DesignProbe probe() {
         return DesignProbe.NONE;
     }

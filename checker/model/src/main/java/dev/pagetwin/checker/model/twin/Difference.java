@@ -34,7 +34,6 @@ public record Difference(StatePath place, String spec, String impl, Discrepancy 
 
     private static final String HEX_NUMBER = "[0-9a-f]+";
 
-    /** The class name with which the text of an exception begins, as in {@code IllegalStateException: no slot}. */
     private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
 
     /** The remark that a file may have after a tag: {@code in granule 7} or {@code (1 of 256 granules differs)}. */
@@ -78,24 +77,20 @@ public record Difference(StatePath place, String spec, String impl, Discrepancy 
 
     // ---- building a difference in a running comparison
 
-    /** A difference in the state. {@code implSymbols} names the pages, addresses and slots in {@code impl}. */
     static Difference of(StatePath place, String spec, String impl, Set<String> implSymbols) {
         Discrepancy discrepancy = new Discrepancy.WrongState(implSymbols, isForeignValue(place, spec, impl));
         return new Difference(place, spec, impl, discrepancy);
     }
 
-    /** A difference whose {@code impl} has free text of the code under test, which is searched for symbols. */
     static Difference ofMessage(StatePath place, String spec, String impl) {
         return of(place, spec, impl, ObjectSymbols.in(impl));
     }
 
-    /** A difference in the result of the step. */
     static Difference ofResult(Result expected, Result found) {
         return new Difference(
                 StatePath.RESULT, expected.text(), found.text(), new Discrepancy.WrongResult(expected, found));
     }
 
-    /** The difference for a crash. The exception's message is free text, which is searched for symbols. */
     static Difference ofException(Throwable e) {
         String text = ExceptionText.stableText(e);
         Discrepancy thrown =
@@ -103,14 +98,12 @@ public record Difference(StatePath place, String spec, String impl, Discrepancy 
         return new Difference(StatePath.EXCEPTION, /* spec= */ "none", text, thrown);
     }
 
-    /** The difference for an exception that has ended the progress check, which was taking the steps {@code place}. */
     static Difference ofAbortedCheck(StatePath place, Throwable e) {
         String text = "aborted by " + ExceptionText.stableText(e);
         Discrepancy thrown = new Discrepancy.Thrown(ObjectSymbols.in(text), /* type= */ "", ThrowSites.find(e));
         return new Difference(place, /* spec= */ "completed", text, thrown);
     }
 
-    /** Returns a copy whose path has one more part in front, which has the given label. */
     Difference prefixedWith(String label) {
         return new Difference(place.prefixedWith(label), spec, impl, discrepancy);
     }
@@ -154,13 +147,11 @@ public record Difference(StatePath place, String spec, String impl, Discrepancy 
         return discrepancy instanceof Discrepancy.Thrown thrown ? thrown.site() : null;
     }
 
-    /** Decides {@link #showsForeignValue} for two values without remarks, which have a digit for each tag. */
     private static boolean isForeignValue(StatePath place, String stored, String found) {
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
         if (!isContent || !found.matches(HEX_NUMBER) || found.length() != stored.length()) {
             return false;
         }
-        // Look for a digit that is wrong and not 0.
         return IntStream.range(0, found.length())
                 .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
     }
@@ -188,7 +179,6 @@ public record Difference(StatePath place, String spec, String impl, Discrepancy 
 
     private String wordsWithFullValues() {
         List<StatePath.Part> parts = place.parts();
-        // The last part of the path is the field. The parts before it name its owner, such as "page p0".
         String owner = parts.subList(0, parts.size() - 1).stream()
                 .map(StatePath.Part::toString)
                 .collect(Collectors.joining(", "));

@@ -34,16 +34,12 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             "User space reads a value that it did not store. If a released kernel does this, "
                     + "report it to security@kernel.org first.";
 
-    /** A failure of kind DIVERGENCE if the two sides differ, and otherwise of kind INVARIANT. */
     static Divergence of(int step, List<Difference> differences, List<String> broken) {
         FailureClass failure = differences.isEmpty() ? FailureClass.INVARIANT : FailureClass.DIVERGENCE;
         return new Divergence(failure, step, List.copyOf(differences), List.copyOf(broken));
     }
 
-    /**
-     * The failure for an exception that the implementation has thrown. A {@link RepError} comes from its internal
-     * consistency check; any other exception is a crash.
-     */
+    /** A {@link RepError} comes from the internal consistency check. Any other exception is a crash. */
     static Divergence ofException(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
             Difference inconsistency = Difference.ofMessage(
@@ -85,7 +81,6 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             for (int depth = shared; depth < path.size(); depth++) {
                 text.append('\n').append("  ".repeat(depth + 1)).append(path.get(depth));
             }
-            // brief() shortens long strings of tags.
             Difference values = difference.brief();
             text.append(": spec ").append(values.spec()).append(", impl ").append(values.impl());
             printedParents = path.subList(0, path.size() - 1);

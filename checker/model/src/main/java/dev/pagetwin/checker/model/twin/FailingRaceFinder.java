@@ -14,24 +14,14 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for a race with another CPU that makes one step fail on a <em>design</em>, the kernel code under test. The step
- * first runs alone, to see which PTEs it writes. It then runs once for each of these races:
- *
- * <ul>
- *   <li>Another CPU loads or stores through a PTE just before the step writes that PTE, so that hardware sets its young
- *       or dirty bit.
- *   <li>A lockless reader (GUP-fast) reads a contpte block, and the step changes that block between two of the reader's
- *       PTE reads. Each such moment is tried.
- * </ul>
- *
- * <p>A design may be unable to save and restore its state, so each try boots it again and replays the earlier steps.
- * Not thread-safe.
+ * Looks for a race that makes one step fail: a load or store just before each PTE write, or a lockless reader that the
+ * step interrupts at each of its reads. A design may be unable to save its state, so each try boots it again and
+ * replays the earlier steps. Not thread-safe.
  */
 public final class FailingRaceFinder {
     private final Bounds bounds;
     private final Design design;
     private final Compare compare;
-    /** Checks the rules about hardware events, such as PTE writes and TLB flushes, and caches the answers. */
     private final MonitorCache monitors = new MonitorCache();
 
     public FailingRaceFinder(Bounds bounds, Design design, Compare compare) {
@@ -40,25 +30,16 @@ public final class FailingRaceFinder {
         this.compare = compare;
     }
 
-    /**
-     * Returns the step combined with a race that makes it fail. If there is no such race, or if the step alone already
-     * throws, breaks a monitor or has another result than the specification's, returns the step unchanged.
-     *
-     * @param earlier the steps from boot, which have passed
-     * @param before the state after the earlier steps
-     */
+    /** Returns the step with a race that makes it fail, or unchanged if there is none or it already fails alone. */
     public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
         Implementation implWithoutRace = bootAndReplay(earlier);
         QuickChecks checks = new QuickChecks(implWithoutRace, monitors);
-        // A binding calls the kernel's method for one kind of operation.
         Binding binding = Binding.forOperation(op);
         Result expected = op.apply(before).result();
-        // Run the step without a race, and check its result, PTE writes and TLB flushes.
         int checkResult = checks.runAndCheckEvents(binding, op, before, expected);
         if (checkResult == QuickChecks.CHECK_FAILED) {
             return op;
         }
-        // Try the races that could matter to the PTE writes that the step has just made.
         for (PteRace race : implWithoutRace.raceWindows().atEachWrite()) {
             if (race.isPossible(before)) {
                 Raced failing = race.access() == RacingAccess.GUP
@@ -72,15 +53,10 @@ public final class FailingRaceFinder {
         return op;
     }
 
-    /** Returns the step with this race if it fails, or else null. */
     private @Nullable Raced tryLoadOrStore(List<Op> earlier, Machine before, Op op, PteRace race) {
         return tryRace(earlier, before, op, race) == Verdict.FAILED ? new Raced(op, race) : null;
     }
 
-    /**
-     * Tries the step at each point of a lockless read: before the reader's first PTE read, then before its second, and
-     * so on until the reader has no more reads. Returns the step with the first race that fails, or else null.
-     */
     private @Nullable Raced tryLocklessRead(List<Op> earlier, Machine before, Op op, PteRace raceAtFirstRead) {
         PteRace race = raceAtFirstRead;
         Verdict verdict = tryRace(earlier, before, op, race);
@@ -91,16 +67,14 @@ public final class FailingRaceFinder {
         return verdict == Verdict.FAILED ? new Raced(op, race) : null;
     }
 
-    /** The same race, one PTE read later. A race's number counts either writes or reads, and here it counts reads. */
     private static PteRace oneReadLater(PteRace race) {
         return race.atMoment(/* countsWrites= */ false, race.number() + 1);
     }
 
-    /** How a step with a race has ended. */
     private enum Verdict {
         FAILED,
         PASSED,
-        /** The moment of the race never came. For example, it was a reader's fifth read, but the reader made four. */
+        /** The moment of the race never came, such as the fifth read of four. */
         PASSED_WITHOUT_OVERLAP
     }
 
@@ -116,24 +90,18 @@ public final class FailingRaceFinder {
         return run.overlapped() ? Verdict.PASSED : Verdict.PASSED_WITHOUT_OVERLAP;
     }
 
-    /** Runs the step again with every check. The quick checks can prove a pass, but not a failure. */
+    /** The quick checks can prove a pass, but not a failure. */
     private boolean failsFullCheck(List<Op> earlier, Machine before, Raced raced) {
         StepChecker checker = new StepChecker(bootAndReplay(earlier), compare, new Oracle());
         // The step's number only labels the failure, which is discarded here, so any number will do.
         return checker.step(raced, before, /* number= */ 1).divergence() != null;
     }
 
-    /**
-     * Whether the raced step obeys the rules about hardware events, and has an allowed outcome. An outcome is allowed
-     * if running the step and the other CPU's access one after the other, in some order, gives the same result and
-     * state.
-     */
     private static boolean passesQuickChecks(
             Op op, PteRace race, Machine before, QuickChecks.RacedStepResult run, QuickChecks quick) {
         if (run.hasFailed()) {
             return false;
         }
-        // The event in which hardware has set the PTE's young or dirty bit for the other CPU.
         HardwareEvent.Marked hardwareUpdate = run.hardwareUpdate();
         if (hardwareUpdate == null) {
             // The access has changed no PTE, so there is no update that the step could have lost.
@@ -142,29 +110,25 @@ public final class FailingRaceFinder {
         // With PTE_CONT, the bit that was set stands for the whole contpte block.
         boolean hadPteCont = hardwareUpdate.contiguous();
         List<Outcome> outcomesOfBothOrders = race.outcomes(before, hadPteCont, /* step= */ op::apply);
-        // The "tolerant" check compares the states, but ignores differences that no program can see.
         return outcomesOfBothOrders.stream()
                 .anyMatch(allowed ->
                         allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
     }
 
-    /** Boots the design, and runs steps that have passed before. */
     private Implementation bootAndReplay(List<Op> steps) {
         Implementation impl = new Implementation(design.boot(bounds), bounds);
         try {
-            // The results are not needed, so they are not decoded into Result objects.
             steps.forEach(op -> impl.runWithoutDecoding(Binding.forOperation(op), op));
         } catch (Throwable e) {
             rethrowIfLimitOfPagetwin(e);
-            // The same steps passed earlier and have now thrown. Report that the design is not deterministic.
+            // The same steps passed earlier, so the design is not deterministic.
             throw design.exceptionForUnrepeatedFailure();
         }
         return impl;
     }
 
-    /** Throws if the design is not to blame for the exception, as when pagetwin has run out of memory. */
     private static void rethrowIfLimitOfPagetwin(Throwable e) {
-        // findRealFailure throws in just those cases. Its return value is not needed.
+        // findRealFailure throws if the design is not to blame.
         CaughtExceptions.findRealFailure(e);
     }
 }

@@ -5,18 +5,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Replays a failed {@link LiveRun} on a new kernel, with more checks, to find the first step that is wrong.
- *
- * <p>A <em>probe</em> tries an operation that the specification rejects, and does not count as a step. But a probe can
- * change a faulty kernel. So the steps are replayed alone first, and then together with the probes.
+ * Replays a failed {@link LiveRun} with more checks, to find the first wrong step. A probe of a rejection can change a
+ * faulty kernel, so the steps are replayed alone first, and then with the probes.
  */
 final class FailureReplay {
-    /** The twin of the run that has failed. */
     private final Twin twin;
 
     private final List<Op> stepsAndProbes;
 
-    /** Whether the run has failed in a probe, and not in a step. */
     private final boolean probeFailed;
 
     FailureReplay(Twin twin, List<Op> stepsAndProbes, boolean probeFailed) {
@@ -25,7 +21,7 @@ final class FailureReplay {
         this.probeFailed = probeFailed;
     }
 
-    /** Returns the first replay that fails. Throws if neither fails, since then something is not deterministic. */
+    /** Throws if neither replay fails, since then something is not deterministic. */
     Run replayOn(Design design) {
         for (List<Op> steps : List.of(twin.ops(), stepsAndProbes)) {
             Run replay = Run.of(twin.machine().bounds(), design, twin.comparison(), steps);
@@ -38,7 +34,6 @@ final class FailureReplay {
         throw notRepeated instanceof NotRepeated ? unshrunkFailure(design) : notRepeated;
     }
 
-    /** Reports a failure that does not repeat, with the steps as they ran. */
     private UnshrunkFailure unshrunkFailure(Design design) {
         List<Op> steps = probeFailed ? stepsAndProbes : twin.ops();
         Divergence failure = twin.divergence();

@@ -13,7 +13,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param outcome the specification's result and state, with the design's choices unless the step has failed
  * @param differsFromReference whether the step has passed, but by another legal choice than the reference
  *     implementation's
- * @param divergence the failure, or null
  */
 public record JudgedStep(
         Outcome outcome,
@@ -27,11 +26,7 @@ public record JudgedStep(
         return new JudgedStep(allowed, /* differsFromReference= */ false, divergence);
     }
 
-    /**
-     * Returns this step as a failed one, with {@code further} differences listed before any that it already has.
-     *
-     * @param number the step's number, from 1
-     */
+    /** Returns this step as a failed one, with {@code further} differences first. {@code number} counts from 1. */
     JudgedStep withDifferences(List<Difference> further, int number) {
         Divergence ownFailure = divergence;
         List<Difference> differences = new ArrayList<>(further);

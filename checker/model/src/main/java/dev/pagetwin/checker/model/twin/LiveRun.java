@@ -18,67 +18,45 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A run in progress. The caller (a random test, a script or a replay) chooses steps and passes them to {@link #take},
- * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller may
- * pass the run to {@code cleanup.Cleanup}, whose steps read all memory back and free it. A run is over at its first
- * failure or at its step limit, and then ignores further steps.
- *
- * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
- * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
- *
- * <p>Between steps, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some settings
- * save time by skipping checks of the state. {@link #checkState} makes up for that by checking the current state.
+ * A run in progress on a {@link Twin}. It is over at its first failure or its step limit, and then ignores further
+ * steps. Some settings save time by skipping checks of the state, which {@link #checkState} makes up for.
  */
 public final class LiveRun {
     private final Twin twin;
 
-    /** The steps so far. This is a live view of the twin's list, so it grows with each step. */
+    /** A live view of the twin's list. */
     private final List<Op> ops;
 
     // ---- the settings
 
-    /** Accepts the operations that the user allows. The user may restrict a run to some kinds of operation. */
     private Predicate<Op> restriction = _ -> true;
 
-    /** The number of steps at which the run is over. */
     private long maxSteps = Long.MAX_VALUE;
 
-    /** Is called after each step that passes its checks. */
     private Consumer<Op> afterEachStep = _ -> {};
 
-    /** See {@link #withRaces}. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, _) -> op;
 
-    /** The step that {@link #insertingNoOpStep} inserts; null if no step is inserted. */
     private @Nullable Op noOpStep;
 
-    /** Gets the number of steps so far, and says whether to insert the {@link #noOpStep} now. */
     private IntPredicate isNoOpStepDue = _ -> false;
 
-    /** See {@link #skippingInvariantsWhileEqual}. Always true on a large machine. */
+    /** Always true on a large machine. */
     private boolean skipsInvariantsWhileEqual;
 
-    /** Accepts the numbers of the steps after which the whole states are compared. */
     private IntPredicate comparesAtStep = _ -> true;
 
     // ---- what has happened
 
-    /** Whether {@link #restriction} has ruled out a step. */
     private boolean hasRuledOutStep;
 
-    /** Whether the last step has skipped the comparison of the whole states. */
     private boolean skippedComparison;
 
     // ---- probes
 
-    /**
-     * The steps, with the probes between them. A <em>probe</em> is an operation that is run only to see that the kernel
-     * rejects it; see {@link #probeRejection}. A faulty kernel may change its state in a probe, so the replay of a
-     * failure needs the probes too.
-     */
+    /** A faulty kernel may change its state in a probe, so the replay of a failure needs the probes too. */
     private final List<Op> opsAndProbes;
 
-    /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
 
     private boolean probeFailed;
@@ -92,10 +70,6 @@ public final class LiveRun {
     }
 
     /**
-     * Starts a run of a design on a new machine.
-     *
-     * @param bounds the size and features of the machine
-     * @param compare what is compared after each step
      * @throws NotApplicable if the design does not apply to such a machine, or throws while it boots there
      * @throws UnshrunkFailure if the reference implementation crashes while it boots, so that there are no steps to
      *     shrink
@@ -110,7 +84,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
-            // Pass on an Unsupported, which means that pagetwin lacks a feature. Otherwise the design is to blame.
+            // An Unsupported is a limit of pagetwin. Otherwise the design is to blame.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + ThrowSites.describe(e));
         }
@@ -118,66 +92,46 @@ public final class LiveRun {
 
     // ---- settings, each for the steps from now on
 
-    /** Leaves out the steps that the user does not allow. */
     public LiveRun restrictedTo(Predicate<Op> allowed) {
         restriction = allowed;
         return this;
     }
 
-    /** Cuts the run off once it has the given number of steps. */
     public LiveRun limitedTo(long steps) {
         maxSteps = steps;
         return this;
     }
 
-    /** Calls the listener after each step that passes. */
     public LiveRun afterEachStep(Consumer<Op> listener) {
         afterEachStep = listener;
         return this;
     }
 
-    /**
-     * Lets steps race with another CPU.
-     *
-     * @param addRace maps a step and the state before it to the same step with a race, or to the step unchanged
-     */
+    /** {@code addRace} maps a step and the state before it to that step, with or without a race. */
     public LiveRun withRaces(BiFunction<Op, Machine, Op> addRace) {
         raceAdder = addRace;
         return this;
     }
 
-    /**
-     * Inserts a step that has no effect, such as saving and reloading the state, before some of the caller's steps.
-     *
-     * @param isDue gets the number of steps so far, and says whether to insert the step now
-     */
+    /** Inserts a step without effect, such as a snapshot, whenever {@code isDue} accepts the number of steps so far. */
     public LiveRun insertingNoOpStep(Op step, IntPredicate isDue) {
         noOpStep = step;
         isNoOpStepDue = isDue;
         return this;
     }
 
-    /**
-     * Skips the state invariants while both sides are in exactly the same state. The invariants would then only test
-     * the specification.
-     */
+    /** While both sides are in exactly the same state, the invariants would only test the specification. */
     public LiveRun skippingInvariantsWhileEqual() {
         skipsInvariantsWhileEqual = true;
         return this;
     }
 
-    /**
-     * Compares the whole states in every {@code steps}-th step. Most other steps check only their result, their
-     * hardware events (such as PTE writes and TLB flushes), the tags of pages and the use of tag storage.
-     */
+    /** Most other steps check only their result, their events, the tags of pages and the use of tag storage. */
     public LiveRun compareEvery(int steps) {
         return comparingAt(number -> number % steps == 0);
     }
 
-    /**
-     * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. That
-     * would be too slow for a long replay, which compares them only at intervals and after the last step.
-     */
+    /** A long replay compares whole states only at intervals and after the last step, since more would be too slow. */
     public LiveRun withReplayLength(int length) {
         Bounds bounds = machine().bounds();
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));
@@ -192,8 +146,7 @@ public final class LiveRun {
     // ---- steps
 
     /**
-     * Takes a step, unless the run is over or the user does not allow the operation. A step that the specification
-     * rejects is taken too, and must be rejected by both sides.
+     * Does nothing if the run is over or the operation is not allowed. Both sides must reject the same steps.
      *
      * @return true if the step has run without a rejection or an error, and the run is not over
      * @throws Unsupported if the design, or one of the checks, exceeds a limit of pagetwin
@@ -209,7 +162,6 @@ public final class LiveRun {
         return runAndCheck(raceAdder.apply(chosen, machine()));
     }
 
-    /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean runAndCheck(Op op) {
         // If this step never returns, the watchdog calls reportHang().
         Watchdog.beginStep(this::reportHang);
@@ -236,15 +188,11 @@ public final class LiveRun {
         return !isOver() && isEnabled(op) && take(op);
     }
 
-    /** Whether the specification accepts the step, which means that its guard gives no reason to reject it. */
     private boolean isEnabled(Op op) {
         return op.guard(machine()) == null;
     }
 
-    /**
-     * Takes the steps of a task such as "swap this page out", until it needs no more. Returns false if a step does not
-     * succeed or the run ends first.
-     */
+    /** Returns false if a step does not succeed or the run ends first. */
     public boolean takeStepsOf(Goal goal) {
         while (!isOver()) {
             Op op = goal.next(machine());
@@ -258,10 +206,7 @@ public final class LiveRun {
         return false;
     }
 
-    /**
-     * If the specification rejects an operation, checks that the implementation does too, for the same reason. Such a
-     * probe costs far less than a step, and is not counted as a step.
-     */
+    /** Checks that the implementation rejects what the specification rejects. It is cheap, and counts as no step. */
     public void probeRejection(Op op) {
         Rejection reason = op.guard(machine());
         if (reason == null || isOver() || !allows(op)) {
@@ -281,10 +226,7 @@ public final class LiveRun {
         return probeChecks;
     }
 
-    /**
-     * Compares the whole states, and checks every state invariant. Checks nothing before the first step, after a
-     * failure, or with {@link Compare#RESULTS}.
-     */
+    /** Checks nothing before the first step, after a failure, or with {@link Compare#RESULTS}. */
     public void checkState() {
         if (!hasFailed() && !ops.isEmpty()) {
             twin.checkState();
@@ -292,7 +234,6 @@ public final class LiveRun {
         }
     }
 
-    /** {@link #checkState}, if the last step has not compared the whole states. */
     public void checkStateIfSkipped() {
         if (skippedComparison) {
             checkState();
@@ -305,15 +246,12 @@ public final class LiveRun {
         return twin;
     }
 
-    /**
-     * Whether the design calls a trylock. Only then is it worth testing steps during which another CPU holds that lock.
-     */
+    /** Only for a design with a trylock is it worth testing steps during which another CPU holds the lock. */
     public boolean triesLocks() {
         Design design = twin.design();
         return design != null && design.triesLocks();
     }
 
-    /** The specification's current state. */
     public Machine machine() {
         return twin.machine();
     }
@@ -328,17 +266,14 @@ public final class LiveRun {
         return twin.results();
     }
 
-    /** The steps so far, with their results and their failure. */
     public Run recorded() {
         return new Run(List.copyOf(ops), List.copyOf(results()), divergence());
     }
 
-    /** The failure of the last step, or null. */
     public @Nullable Divergence divergence() {
         return twin.divergence();
     }
 
-    /** Whether a step or a probe has failed. */
     public boolean hasFailed() {
         return divergence() != null || probeFailed;
     }
@@ -347,14 +282,13 @@ public final class LiveRun {
         return hasFailed() || ops.size() >= maxSteps;
     }
 
-    /** Whether the user allows a step. Also remembers a refusal, for {@link #wasRestricted()}. */
+    /** Remembers a refusal, for {@link #wasRestricted()}. */
     public boolean allows(Op op) {
         boolean allowed = restriction.test(op);
         hasRuledOutStep |= !allowed;
         return allowed;
     }
 
-    /** Whether the user's restriction has ruled out a step. */
     public boolean wasRestricted() {
         return hasRuledOutStep;
     }
@@ -362,7 +296,6 @@ public final class LiveRun {
     /**
      * Replays a failed run on a new kernel, with more checks, to find the first step that is wrong.
      *
-     * @return the replay, which has a divergence
      * @throws Unsupported if a user's Java class does not fail again
      * @throws UnshrunkFailure if any other design does not fail again. The failure is then reported with all its steps
      */
@@ -371,10 +304,9 @@ public final class LiveRun {
     }
 
     /**
-     * Called by the {@link Watchdog}, on another thread, when this run's thread is stuck in an endless loop. The report
-     * needs the design. A twin that was built from a booted kernel has no design, and then this method does nothing.
+     * Called by the {@link Watchdog} on another thread. Does nothing for a twin without a design, which the report
+     * needs.
      *
-     * @param loop the method in which the thread is stuck
      * @throws UnshrunkFailure to end the check with a report of the hang
      */
     private void reportHang(StackTraceElement loop) {

@@ -26,47 +26,27 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the two {@link Liveness} properties for one state: every call in progress can finish, and tearing everything
- * down leaves no memory in use.
- *
- * <p>A <em>call</em> is a system call or page fault, which may take several steps. A machine is <em>idle</em> if no
- * call, folio lock, writeback or swapoff is in progress. The check alternates between two phases:
- *
- * <ol>
- *   <li>Search for a way to an idle machine, using only the {@link Finishing} steps, which continue work in progress.
- *       If there is no way, a call is deadlocked or retries forever.
- *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If no step is left, or the previous step
- *       has made no progress, stop: whatever is still allocated has leaked.
- * </ol>
- *
- * <p>Any problem, even a leak or an exception, is returned as a {@link Stall}. The result depends only on the state.
- * Not thread-safe.
+ * Checks for one state that every call can finish, and that teardown then leaves no memory in use. It alternates
+ * between a search for an idle machine by {@link Finishing} steps, and one step of {@link Teardown}. Any problem, even
+ * an exception, is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
  *
  * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
  */
 public final class LivenessCheck<S extends Object> {
-    /**
-     * The most states that one search for an idle machine visits. Without a limit, the search would never end for
-     * an implementation that counts its retries, because each retry leads to a new state.
-     */
+    /** Without a limit, a search would never end for an implementation that counts its retries. */
     public static final int MAX_STATES = 5_000;
 
     /** The size at which {@link #knownGood} is emptied, to bound its memory. */
     private static final int MAX_KNOWN_GOOD = 1 << 16;
 
-    /** Takes a step from any state of the specification or the implementation, whichever is being checked. */
     private final Stepper<S> stepper;
 
-    /** All steps that could continue some work on a machine of this size, in one state or another. */
     private final List<Op> finishingSteps;
 
     /** A cache of the idle states from which teardown is known to succeed. */
     private final Set<S> knownGood = new HashSet<>();
 
-    /**
-     * Lists the steps from the checked state up to the step being tried. Only the report of an exception needs that
-     * list, so it is built on demand.
-     */
+    /** Only the report of an exception needs these steps, so they are listed on demand. */
     private Supplier<List<Op>> stepsOfLastAttempt = List::of;
 
     LivenessCheck(Stepper<S> stepper, Bounds bounds) {
@@ -74,7 +54,6 @@ public final class LivenessCheck<S extends Object> {
         this.finishingSteps = Finishing.steps(bounds);
     }
 
-    /** The check of the specification alone. */
     public static LivenessCheck<Machine> ofSpecification(Bounds bounds) {
         return new LivenessCheck<>(Stepper.SPECIFICATION, bounds);
     }
@@ -103,11 +82,6 @@ public final class LivenessCheck<S extends Object> {
         return stall;
     }
 
-    /**
-     * Alternates between finishing all work and taking one step of teardown. Returns the problem, or null.
-     *
-     * @param idleStates receives the idle states on the way
-     */
     private @Nullable Stall tearDown(ReachedState<S> start, List<S> idleStates) {
         ReachedState<S> current = start;
         long previousDistanceToEnd = Long.MAX_VALUE;
@@ -128,7 +102,6 @@ public final class LivenessCheck<S extends Object> {
                 // Phase 2: take one step of teardown.
                 Op next = Teardown.next(current.machine());
                 if (next == null) {
-                    // Teardown is complete. The result is null (success) unless something has leaked.
                     return findLeak(current, /* pendingStep= */ null);
                 }
                 long distanceToEnd = RemainingWork.distanceToEndOfTeardown(current.machine());
@@ -145,20 +118,14 @@ public final class LivenessCheck<S extends Object> {
         }
     }
 
-    /**
-     * Searches for an idle state, always going on from the state with the least work left. If there is none, returns
-     * the state that came closest.
-     *
-     * @param seen receives the states that the search visits
-     */
+    /** Goes on from the state with the least work left. If none is idle, returns the closest. */
     private ReachedState<S> searchIdleState(ReachedState<S> start, Set<S> seen) {
         Queue<ReachedState<S>> open = new PriorityQueue<>(Comparator.comparingInt(reached -> reached.workLeft()));
         open.add(start);
         seen.add(start.state());
         ReachedState<S> best = start;
         while (best.isBusy() && !open.isEmpty() && seen.size() <= MAX_STATES) {
-            // Each round tries one more step from the head of the queue. That state remembers which steps were tried,
-            // and stays queued until none is left.
+            // A state remembers which steps were tried, and stays queued until none is left.
             ReachedState<S> from = open.element();
             Op step = from.advanceToNextUntriedStep(finishingSteps);
             if (step == null) {
@@ -177,7 +144,6 @@ public final class LivenessCheck<S extends Object> {
         return best;
     }
 
-    /** Takes a step, and remembers the way there in case the step throws. */
     private Stepper.Stepped<S> tryStep(ReachedState<S> from, Op step) {
         stepsOfLastAttempt = () ->
                 Stream.concat(from.stepsFromStart().stream(), Stream.of(step)).toList();
@@ -189,10 +155,7 @@ public final class LivenessCheck<S extends Object> {
     // specification itself is being checked), and the actual outcome (in "impl").
 
     /**
-     * The stall for an exception that the implementation has thrown during the check.
-     *
-     * @param stepsTaken the steps that the check has completed, for the message. The stall's own list of steps, from
-     *     {@link #stepsOfLastAttempt}, ends with the step that was tried last
+     * {@code stepsTaken} are the completed steps, for the message. The stall's own list ends with the one tried last.
      */
     private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
         StatePath subject = StatePath.named(appendSteps("next steps", stepsTaken));
@@ -204,10 +167,7 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /**
-     * The stall for work that cannot finish. Runs the finishing steps once more, to tell the user their results. If all
-     * are rejected, that is a deadlock, and otherwise a livelock.
-     *
-     * @param isProven whether the search has visited all states; false if it has stopped at its limit
+     * Runs the finishing steps once more, for their results. If all are rejected, it is a deadlock, else a livelock.
      */
     private Stall unfinishedStall(ReachedState<S> stuck, boolean isProven) {
         Set<String> attempts = new LinkedHashSet<>();
@@ -229,7 +189,6 @@ public final class LivenessCheck<S extends Object> {
         return new Stall(Liveness.CALLS_FINISH, difference, isProven, stuck.stepsFromStart());
     }
 
-    /** The processes and pages that {@link Finishing#unfinished} names. */
     private static List<Id> busyObjects(Machine machine) {
         List<Id> busy = new ArrayList<>();
         machine.mms().forEach((process, mm) -> {
@@ -246,17 +205,13 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /**
-     * The stall for what is still allocated at the end of teardown, or null if nothing is.
-     *
-     * @param pendingStep the next step of a teardown that has stopped making progress; null if no step is left
+     * Null if nothing is still allocated. {@code pendingStep} is that of a teardown that has stopped making progress.
      */
     private @Nullable Stall findLeak(ReachedState<S> end, @Nullable Op pendingStep) {
         List<String> left = new ArrayList<>(Teardown.allocated(end.machine()));
-        // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
         List<String> leakedTags = stepper.leakedTags(end.state());
         leakedTags.forEach(tags -> left.add("saved tags (" + tags + ")"));
         if (pendingStep != null) {
-            // For example, "what munmap should free".
             left.add("what " + Ops.kindOf(pendingStep).name() + " should free");
         }
         if (left.isEmpty()) {
@@ -272,7 +227,6 @@ public final class LivenessCheck<S extends Object> {
         return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, end.stepsFromStart());
     }
 
-    /** Appends the names of the steps, if there are any, as in "memory in use after munmap, zap". */
     private static String appendSteps(String subject, List<Op> steps) {
         List<String> names = steps.stream().map(step -> Ops.kindOf(step).name()).toList();
         return names.isEmpty() ? subject : subject + " after " + String.join(", ", names);

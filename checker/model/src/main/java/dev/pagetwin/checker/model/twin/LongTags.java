@@ -5,9 +5,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Shortens differences between tag strings that are too long to compare by eye. A tag string has one hexadecimal digit
- * for each 16-byte granule of a page. Two such strings become, for example, {@code 3 in granule 7} and
- * {@code 0 (1 of 256 granules differs)}.
+ * Shortens differences between long tag strings to {@code 3 in granule 7} and {@code 0 (1 of 256 granules differs)}.
  */
 final class LongTags {
     /** More than 16 digits. If a counterexample file has cut them short, {@code ... (a remark)} follows. */
@@ -15,7 +13,6 @@ final class LongTags {
 
     private LongTags() {}
 
-    /** See {@link Difference#brief}. */
     static Difference brief(Difference difference) {
         int granules = countGranules(difference.spec());
         int[] differing = differingGranules(difference);
@@ -35,7 +32,6 @@ final class LongTags {
                 difference.discrepancy());
     }
 
-    /** See {@link Difference#hidesAmongEqualTags}. */
     static boolean partlyEqual(Difference difference) {
         int granules = countGranules(difference.spec());
         return granules == difference.spec().length() && differingGranules(difference).length < granules;

@@ -40,7 +40,6 @@ public final class ModelSize {
         return ENTRIES_PER_STEP + stateEntries(bounds) / ENTRIES_PER_STEP;
     }
 
-    /** Whether a replay of {@code length} steps compares the whole states after the step with this number. */
     static boolean comparesInReplay(Bounds bounds, long step, int length) {
         return length <= SHORT_REPLAY || step == length || step % stepsPerComparison(bounds) == 0;
     }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.HashMap;
@@ -10,11 +9,8 @@ import java.util.Map;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Caches the verdicts of the monitors, which are the rules about a step's hardware events. Many steps of a search have
- * the same events, so these are decoded and judged only once.
- *
- * <p>The key holds all that a monitor can see: the events, and the tag state of each page before the step (the
- * {@link Monitor.Context}). One cache serves only one set of bounds. Violations are not cached.
+ * Caches the monitors' verdicts, since many steps of a search have the same events. The key holds all that a monitor
+ * can see. One cache serves only one set of bounds. Violations are not cached.
  */
 final class MonitorCache {
     private static final int MAX_ENTRIES = 1 << 14;

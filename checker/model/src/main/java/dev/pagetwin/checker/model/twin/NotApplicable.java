@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
-/** A machine on which a design cannot be tested. The message gives the reason. */
+/** A design cannot be tested on a machine. The message gives the reason. */
 public final class NotApplicable extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -25,56 +25,32 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Evaluates the specification's rules, and returns the names of those that are broken. There are three kinds:
- *
- * <ul>
- *   <li>state invariants, which look at one state;
- *   <li>step invariants, which look at a step and the states before and after it;
- *   <li>monitors, which look at the hardware events of a step, such as its PTE writes and TLB flushes.
- * </ul>
- *
- * <p>A rule has the form "if precondition, then claim", so it passes trivially in a run that never meets the
- * precondition. To expose that, the oracle counts how often each precondition is met. Each such time is a <em>hit</em>,
- * and a rule with a hit has <em>applied</em> to the step.
- *
- * <p>A rule writes its findings to a {@link Checks} object: {@code reached()} is its number of hits, and
- * {@code broken()} lists its violations. A {@code Machine} is a state, and an {@link Accounting} holds the reference
- * counts that go with it. Names are returned in the order of {@link Invariants#ALL} or {@link Monitors#ALL}.
+ * Evaluates the specification's invariants and monitors, and returns the broken ones in the order of their lists. A
+ * rule passes trivially if its precondition is never met, so the oracle counts each time that it is: a hit.
  */
 public final class Oracle {
-    /** For each of the {@link #STEP_RULES}, its position in {@link Invariants#ALL}. */
     private static final int[] POSITIONS_IN_ALL = IntStream.range(0, Invariants.ALL.size())
             .filter(i -> Invariants.ALL.get(i).isAboutSteps())
             .toArray();
 
-    /** The step invariants alone. They are cast here, once, since a cast takes as long as a typical rule. */
+    /** Cast here, once, since a cast takes as long as a typical rule. */
     private static final Invariant.StepRule[] STEP_RULES = IntStream.of(POSITIONS_IN_ALL)
             .mapToObj(i -> (Invariant.StepRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StepRule[]::new);
 
     private final StateInvariantChecker stateInvariants = new StateInvariantChecker();
 
-    /** The hits of the step invariants, by position in {@link Invariants#ALL}. */
     private final long[] stepInvariantHits = new long[Invariants.ALL.size()];
 
-    /** The hits of the monitors, by position in {@link Monitors#ALL}. */
     private final long[] monitorHits = new long[Monitors.ALL.size()];
 
-    /**
-     * The names of the broken {@link Monitors#FOR_REVIEW}. These do not fail a step, but ask a person to look at it.
-     */
+    /** Broken rules that do not fail a step, but ask a person to look at it. */
     private final Set<String> forReview = new TreeSet<>();
 
-    /** The bit mask that {@link #appliedMonitors()} returns. */
     private int appliedMonitors;
 
-    /** Computes the correct reference counts of a state. Created on first use. */
     private @Nullable ReferenceCounts referenceCounts;
 
-    /**
-     * For coverage reports: how often each kind of change to a contpte block, a group of PTEs that share a TLB entry,
-     * has occurred.
-     */
     private final Map<BlockChange, Long> blockChanges = new EnumMap<>(BlockChange.class);
 
     /** The names of the violated state invariants, assuming correct reference counts. */
@@ -88,38 +64,30 @@ public final class Oracle {
         return brokenStateInvariants(m, counts.accounting());
     }
 
-    /** The names of the state invariants that a state with these reference counts violates. */
     public List<String> brokenStateInvariants(Machine m, Accounting accounting) {
         return stateInvariants.broken(m, accounting);
     }
 
     /**
-     * Like {@link #brokenStateInvariants(Machine, Accounting)}, but skips the slow invariants. These count the holders
-     * of each page, such as the PTEs that map it, and take quadratic time. Use this only if the state's mappings and
-     * reference counts are known to equal the specification's.
+     * Skips the invariants that take quadratic time. Only for a state whose mappings and reference counts are known to
+     * equal the specification's.
      */
     List<String> brokenStateInvariantsExceptSlow(Machine m, Accounting accounting) {
         return stateInvariants.brokenExceptSlow(m, accounting);
     }
 
-    /** The names of the step invariants that a step violates. */
     public List<String> brokenStepInvariants(TakenStep step) {
         return brokenStepInvariants(step, _ -> {});
     }
 
-    /**
-     * Like {@link #brokenStepInvariants(TakenStep)}, and also tells which invariants had a hit.
-     *
-     * @param onHit gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
-     */
+    /** {@code onHit} gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets. */
     public List<String> brokenStepInvariants(TakenStep step, IntConsumer onHit) {
         List<String> broken = new ArrayList<>();
-        // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. A bulk call is a
-        // whole system call over many pages, whereas the rules describe single operations.
+        // The rules describe single operations that have happened, so neither a rejected step nor a bulk call.
         if (step.result() instanceof Result.Rejected || step.op() instanceof Bulk) {
             return broken;
         }
-        // Rules share one empty Checks object until a rule writes to it. That saves an allocation for each rule.
+        // Rules share one empty Checks until one writes to it, which saves allocations.
         Checks checks = new Checks();
         for (int i = 0; i < STEP_RULES.length; i++) {
             STEP_RULES[i].judge(step, checks);
@@ -137,7 +105,6 @@ public final class Oracle {
         return broken;
     }
 
-    /** The names of the monitors that a step's hardware events violate. */
     public List<String> brokenMonitors(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
         appliedMonitors = 0;
@@ -163,7 +130,6 @@ public final class Oracle {
         return broken;
     }
 
-    /** Evaluates the monitors that only ask for review, and records those that are broken. */
     private void judgeReviewRules(Monitor.Context context, List<HardwareEvent> events) {
         for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
             Monitor monitor = Monitors.FOR_REVIEW.get(i);
@@ -184,14 +150,8 @@ public final class Oracle {
     }
 
     /**
-     * The monitors that a search should count after the last call of {@link #brokenMonitors}, as a bit mask. The mask
-     * has two parts:
-     *
-     * <ul>
-     *   <li>The low bits stand for {@link Monitors#ALL}. A bit is set if its monitor had a hit.
-     *   <li>The bits above them stand for {@link Monitors#FOR_REVIEW}. A bit is set if its monitor was broken, and so
-     *       asks for a review.
-     * </ul>
+     * A mask for the last {@link #brokenMonitors}. Its low bits are the {@link Monitors#ALL} that had a hit, and the
+     * bits above them the {@link Monitors#FOR_REVIEW} that were broken.
      */
     public int appliedMonitors() {
         return appliedMonitors;
@@ -205,7 +165,6 @@ public final class Oracle {
         }
     }
 
-    /** Reports the coverage counts. */
     void reportCoverage(RunObserver observer) {
         for (int i = 0; i < Invariants.ALL.size(); i++) {
             observer.onPreconditionHits(Invariants.ALL.get(i).name(), preconditionHits(i));

@@ -9,10 +9,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The invariants, conditions and locks that a design's author has written, for one instance of it. */
 public interface OwnProperties {
-    /** The value for a design that declares no properties. */
     OwnProperties NONE = new OwnProperties() {};
 
-    /** The names of the invariants that do not hold now. */
     default List<String> brokenInvariants(Machine machine) {
         return List.of();
     }

@@ -6,27 +6,16 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The record of a finished run, in which the specification and an implementation took the same steps. The static
- * methods carry out such a run on a {@link Design}, the implementation under test.
- *
- * @param ops the steps taken, up to and including a failing step
- * @param results the specification's result of each step
- * @param divergence the failure of the last step, or null if all steps have passed
- */
+/** A finished run: the steps up to any failure, the specification's results, and the failure or null. */
 public record Run(
         List<Op> ops, List<Result> results, @Nullable Divergence divergence) {
-    /**
-     * Boots a machine, and takes exactly these steps, up to the first failure. A full test would go on to read back and
-     * free every page. This method does not, so it can confirm a failure, but may miss a bug that shows only later.
-     */
+    /** Takes exactly these steps, without the cleanup. So it can confirm a failure, but may miss a later one. */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         Run run = take(ops, boot(bounds, design, compare).withReplayLength(ops.size()));
         if (run.divergence() == null) {
             return run;
         }
-        // To save time, a long replay compares the whole states only at intervals. If they were compared just before
-        // the failing step, that step is the first wrong one.
+        // A long replay compares whole states only at intervals. If it did just before, this is the first wrong step.
         int failingStep = run.ops().size();
         if (ModelSize.comparesInReplay(bounds, failingStep - 1, ops.size())) {
             return run;
@@ -53,11 +42,7 @@ public record Run(
         return run.recorded();
     }
 
-    /**
-     * The divergence of a run that is known to have failed.
-     *
-     * @throws IllegalStateException if it has passed
-     */
+    /** @throws IllegalStateException if it has passed */
     public Divergence failure() {
         if (divergence == null) {
             throw new IllegalStateException("the run has not failed");
@@ -67,8 +52,7 @@ public record Run(
 
     /** Runs the steps of an earlier run again, and writes whatever the design prints meanwhile to standard error. */
     public static void showOutput(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        // PROGRESS is REFINEMENT plus a check that all calls can finish. That check runs extra steps, whose output must
-        // not be shown.
+        // The progress check runs extra steps, whose output must not be shown.
         Compare withoutProgress = compare == Compare.PROGRESS ? Compare.REFINEMENT : compare;
         design.probe().showOutputOf(() -> of(bounds, design, withoutProgress, ops));
     }

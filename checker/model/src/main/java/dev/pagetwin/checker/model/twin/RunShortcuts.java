@@ -8,26 +8,13 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.Pte;
 
 /**
- * Two cheaper ways to run a step and check it against the specification, which a {@link Twin} uses in long runs.
- * Neither reports a failure itself. If a check does not hold, the full {@link StepChecker} judges the step.
- *
- * <p>The <em>design</em> is the scheme for managing memory tags that is under test. It may legally differ from the
- * <em>reference</em>, pagetwin's own design, for example by restoring a page's tags earlier. The specification then
- * copies the difference, and continues from that state.
- *
- * @param compare how strictly the two sides are compared
- * @param oracle evaluates the invariants, and the monitors (rules about PTE writes, TLB flushes and other hardware
- *     events)
+ * Two cheaper ways for a {@link Twin} to take and check a step in long runs. Neither reports a failure itself: if a
+ * check does not hold, the full {@link StepChecker} judges the step.
  */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
-     * Takes a step, and skips the state invariants if the implementation ends exactly in the specification's state. The
-     * specification has reached that state on its own, so the invariants would say nothing about the design.
-     *
-     * <p>That argument fails once the specification has copied a difference from the design. For the rest of such a
-     * run, the caller must use the full checker.
-     *
-     * @param number the step's number, from 1
+     * Skips the state invariants if the implementation ends exactly in the specification's state, since they would say
+     * nothing about the design. Once the specification has copied a difference, the caller must use the full checker.
      */
     JudgedStep stepSkippingInvariants(Op op, Machine before, int number) {
         if (needsFullChecker(op, before)) {
@@ -46,11 +33,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         }
     }
 
-    /**
-     * Checks only the result, the hardware events, the use of tag storage, and the tags of allocated pages. If the
-     * design may make choices, it checks the tags only of the pages that the step maps. The rest of the state is not
-     * checked, so the caller must run a full check later.
-     */
+    /** Checks only the result, the events, tag storage and the tags of pages, so a full check must follow later. */
     JudgedStep stepWithoutStateComparison(Op op, Machine before, int number) {
         if (needsFullChecker(op, before)) {
             return checker.step(op, before, number);
@@ -77,7 +60,6 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         }
     }
 
-    /** Whether the step needs a check that only the full checker makes. */
     private boolean needsFullChecker(Op op, Machine before) {
         if (compare == Compare.STATE) {
             // In this mode a rejected step must leave even the kernel's internal state untouched.
@@ -94,10 +76,6 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
                 && oracle.brokenMonitors(before, impl.events()).isEmpty();
     }
 
-    /**
-     * Whether the implementation is exactly in the specification's state after the step, and the step invariants and
-     * the design's own invariants hold.
-     */
     private boolean endsInCorrectState(TakenStep step) {
         Machine spec = step.after();
         if (!impl.matchesExactly(spec)
@@ -109,13 +87,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         return true;
     }
 
-    /** If the machine reserves memory for tags on demand: whether both sides have reserved the same memory. */
     private boolean hasCorrectTagStorage(Machine spec) {
         boolean reservesOnDemand = spec.managed();
         return !reservesOnDemand || impl.matchesTagStorage(spec);
     }
 
-    /** Whether each page that the last step has mapped holds the tags that its program stored. */
     private boolean newMappingsHaveCorrectTags(Machine m) {
         for (HardwareEvent event : impl.events()) {
             if (event instanceof HardwareEvent.PteWritten written
@@ -132,7 +108,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     }
 
     private JudgedStep passed(Result implResult, Machine after, boolean differsFromReference) {
-        // With contpte, the implementation may legally have extra dirty bits. The specification copies them.
+        // With contpte, the implementation may legally have extra dirty bits.
         return JudgedStep.passed(implResult, impl.withSpreadDirtyBits(after), differsFromReference);
     }
 }

@@ -7,9 +7,7 @@ import java.util.List;
 /**
  * Why the progress check of a state did not succeed.
  *
- * @param difference what should have happened, and what did
  * @param isProven false if the check gave up at its limit, which is no failure of the design
- * @param steps the steps from the checked state to the problem
  */
 public record Stall(Liveness property, Difference difference, boolean isProven, List<Op> steps) {
     /** The failure of a run that reaches the state with this step, counted from 1. */
@@ -17,7 +15,6 @@ public record Stall(Liveness property, Difference difference, boolean isProven, 
         return new Divergence(FailureClass.PROGRESS, step, List.of(difference), List.of(property.property()));
     }
 
-    /** The property and the cause, in one line. */
     public String text() {
         return "breaks " + property.property() + ": " + difference.words();
     }

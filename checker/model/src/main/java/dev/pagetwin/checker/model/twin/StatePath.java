@@ -32,30 +32,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @API(status = API.Status.EXPERIMENTAL, since = "4.0")
 public record StatePath(List<Part> parts, Set<String> symbols, Set<String> processes, boolean isLeak) {
-    /** The result of a step. */
     static final StatePath RESULT = named("result");
 
     /** The state before the first step, in which one of the design's invariants is false. */
     public static final StatePath AT_BOOT = named("invariant at boot");
 
-    /** The exception that a step has thrown. */
     static final StatePath EXCEPTION = named("exception");
 
     /** The label for tags that were saved for swap, and are never freed. */
     static final String LEAKED_TAGS = "leaked tag storage";
 
-    /**
-     * The label for memory that is still allocated after everything was unmapped. The steps that led there may be
-     * appended, as in "memory in use after munmap".
-     */
+    /** The steps that led there may be appended, as in "memory in use after munmap". */
     static final String MEMORY_IN_USE = "memory in use";
 
     private static final String SEPARATOR = " / ";
 
-    /**
-     * Matches a part that has a key, such as {@code pte v0} or {@code swap count of s1}. Group 1 is the label. Group 2
-     * is the key: a process's letter, a symbol such as {@code o0}, {@code p0}, {@code s0} or {@code v0}, or a number.
-     */
+    /** Matches a part such as {@code pte v0} or {@code swap count of s1}. Group 1 is the label, and group 2 the key. */
     private static final Pattern LABEL_AND_KEY = Pattern.compile("([a-z][a-zA-Z ]*) ([A-Z]|[opsv]?[0-9]+)");
 
     /**
@@ -82,11 +74,6 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
         this(parts, ObjectSymbols.in(textOf(parts)), readProcesses(parts), readsAsLeak(parts.get(0)));
     }
 
-    /**
-     * A path in a running comparison.
-     *
-     * @param objects the processes, pages, addresses and slots that the parts name, outermost first
-     */
     static StatePath of(List<Part> parts, Collection<? extends Id> objects, boolean isLeak) {
         Set<String> processes = new HashSet<>();
         for (Id object : objects) {
@@ -97,17 +84,14 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
         return new StatePath(parts, ObjectSymbols.ofValue(objects), processes, isLeak);
     }
 
-    /** A path of one part without a key. The label names no object and no leak. */
     static StatePath named(String label) {
         return ofPhrase(label, /* objects= */ List.of(), /* isLeak= */ false);
     }
 
-    /** A path of one part, whose label is a phrase about these objects, such as "p0 locked". */
     static StatePath ofPhrase(String phrase, List<Id> objects, boolean isLeak) {
         return of(List.of(new Part(phrase, "")), objects, isLeak);
     }
 
-    /** Reads a path from a counterexample file, which has the format of {@link #toString}. */
     static StatePath read(String text) {
         List<Part> parts = new ArrayList<>();
         for (String part : text.split(SEPARATOR, -1)) {
@@ -132,7 +116,7 @@ public record StatePath(List<Part> parts, Set<String> symbols, Set<String> proce
         return first.label().equals(LEAKED_TAGS) || first.label().startsWith(MEMORY_IN_USE);
     }
 
-    /** Returns this path with one more part in front, which has the given label. The result names no leak. */
+    /** The result names no leak. */
     StatePath prefixedWith(String label) {
         List<Part> longer = new ArrayList<>(parts);
         longer.add(0, new Part(label, ""));

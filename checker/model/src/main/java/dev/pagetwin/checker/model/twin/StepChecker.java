@@ -23,37 +23,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a step of an implementation agrees with the specification. For each step, it does this:
- *
- * <ol>
- *   <li>Run the step on the implementation.
- *   <li>Take it in the specification. If several outcomes are allowed, pick the one that fits the implementation.
- *   <li>Compare the results and the states of the two sides.
- *   <li>Check the invariants, the <em>monitors</em> (rules about PTE writes, TLB flushes and other hardware events),
- *       and the implementation's internal consistency.
- * </ol>
- *
- * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
- * cost, and leave all other steps to this class.
- *
- * <p>The <em>design</em> is the part of the implementation that manages memory tags. {@link Refinement} lists the
- * <em>legal choices</em> that it may have, such as when to restore a page's tags. {@link Compare} selects how strict
- * the comparison is:
- *
- * <ul>
- *   <li>{@code STATE}: any difference fails, except those that {@link Implementation} hides as tolerated.
- *   <li>{@code REFINEMENT}: the design may make legal choices, and only other differences fail.
- *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish, and teardown must
- *       free all memory.
- *   <li>{@code RESULTS}: only what the steps return is compared.
- * </ul>
+ * Decides whether a step agrees with the specification: compares results and states as {@link Compare} says, and checks
+ * the invariants, the monitors and the kernel's consistency. Only this class fails a step. {@link RunShortcuts} and
+ * {@link QuickChecks} recognise common passing steps at less cost.
  */
 public final class StepChecker {
     private final Implementation impl;
     private final Compare compare;
     private final Oracle oracle;
 
-    /** @param oracle checks the invariants and monitors, and counts how often each applies */
     public StepChecker(Implementation impl, Compare compare, Oracle oracle) {
         this.impl = impl;
         this.compare = compare;
@@ -61,10 +39,8 @@ public final class StepChecker {
     }
 
     /**
-     * Runs a step on the implementation, and judges it.
+     * Runs a step on the implementation, and judges it. {@code number} counts from 1.
      *
-     * @param before the specification's state before the step
-     * @param number the step's number, from 1
      * @throws Unsupported if the design or the progress check meets a limit of pagetwin
      */
     public JudgedStep step(Op op, Machine before, int number) {
@@ -79,11 +55,11 @@ public final class StepChecker {
         }
     }
 
-    /** Judges a step that the implementation has just run. The caller catches what the design throws. */
+    /** The caller catches what the design throws. */
     JudgedStep judgeFinishedStep(Op op, Machine before, Result implResult, int number) {
         AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
         if (allowed.lostDirtyBit()) {
-            // Another CPU has stored to a page during the step, but the page is clean. Let a monitor report that.
+            // Let a monitor report the lost dirty bit.
             impl.reportLostDirtyBit();
         }
         return judgeAgainst(op, before, allowed, implResult, impl.events(), number);
@@ -107,13 +83,7 @@ public final class StepChecker {
         }
     }
 
-    /**
-     * Compares the implementation with the allowed outcome, and checks every property.
-     *
-     * @param op the step, or null to judge a state alone
-     * @param allowed the result and the state after the step in the specification
-     * @param implResult the implementation's result
-     */
+    /** {@code op} is null to judge a state alone. */
     private JudgedStep judgeAgainst(
             @Nullable Op op,
             Machine before,
@@ -129,7 +99,6 @@ public final class StepChecker {
                 : judgeWithoutChoices(op, before, allowed, implResult, events, number);
     }
 
-    /** The step fails if it breaks a rule, or if the two sides differ by more than the tolerated differences. */
     private JudgedStep judgeWithoutChoices(
             @Nullable Op op,
             Machine before,
@@ -144,7 +113,6 @@ public final class StepChecker {
         return passes ? pass(allowed, implResult, implAfter) : fail(allowed, implResult, implAfter, broken, number);
     }
 
-    /** The step fails if it breaks a rule that binds every design, or if a difference is not a legal choice. */
     private JudgedStep judgeWithChoices(
             @Nullable Op op,
             Machine before,
@@ -154,8 +122,8 @@ public final class StepChecker {
             int number) {
         // Read the tags that the pages really have, so that the specification can follow the design's choice.
         ObservedState implAfter = impl.readStateWithActualTags(allowed.machine());
-        // A step that saves tags may say "let the allocation fail". A design that allocates nothing succeeds anyway.
-        // The invariants must see what has really happened, so rewrite the step to fit the design's result.
+        // A design that allocates nothing succeeds despite an injected failure. The invariants must see what has really
+        // happened, so rewrite the step to fit its result.
         Op asTaken = op == null ? null : TagSaveFailures.withAllocationLike(op, implResult);
 
         List<String> broken = brokenRules(asTaken, before, allowed.machine(), implResult, implAfter, events);
@@ -174,7 +142,7 @@ public final class StepChecker {
                 : fail(allowed, implResult, implAfter, broken, number);
     }
 
-    /** Lets the step pass, after one last check: throws if the kernel's data structures are inconsistent. */
+    /** Throws if the kernel's data structures are inconsistent. */
     private JudgedStep pass(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         impl.kernel().checkRep();
         // The reference, pagetwin's own design, always has the specification's result and state.
@@ -190,7 +158,6 @@ public final class StepChecker {
         return JudgedStep.failed(allowed.outcome(), divergence);
     }
 
-    /** The names of the broken invariants and monitors, including the invariants that the design's author has added. */
     private List<String> brokenRules(
             @Nullable Op op,
             Machine before,
@@ -207,10 +174,7 @@ public final class StepChecker {
         return broken;
     }
 
-    /**
-     * Some state invariants count the holders of each page, such as the PTEs that map it, and take quadratic time. A
-     * large machine skips these invariants if its mappings and counts equal the specification's.
-     */
+    /** A large machine skips the quadratic invariants if its mappings and counts equal the specification's. */
     private List<String> brokenStateInvariants(Machine specAfter, ObservedState implAfter) {
         return ModelSize.isLarge(specAfter.bounds()) && hasCorrectMappingsAndCounts(specAfter, implAfter)
                 ? oracle.brokenStateInvariantsExceptSlow(implAfter.machine(), implAfter.accounting())
@@ -223,7 +187,6 @@ public final class StepChecker {
         return differsOnlyByLegalChoices && implAfter.accounting().equals(impl.expectedAccounting(implAfter.machine()));
     }
 
-    /** The differences in the result and, unless only results are compared, in the state. */
     private List<Difference> differences(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         List<Difference> differences = new ArrayList<>();
         if (!implResult.equals(allowed.result())) {
@@ -235,10 +198,6 @@ public final class StepChecker {
         return differences;
     }
 
-    /**
-     * A difference that is no legal choice breaks a {@link DesignPromise}, a rule for all designs. Returns that
-     * promise, or null if there is no such difference.
-     */
     private static @Nullable DesignPromise brokenPromise(
             AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         return implResult.equals(allowed.result())
@@ -247,14 +206,12 @@ public final class StepChecker {
     }
 
     /**
-     * Runs and judges a step for {@link Compare#STATE}. This adds two checks: the state must not have changed since the
-     * previous step, and a rejected step must not change even the kernel's internal state. The second check needs a
-     * small machine, and a kernel that can take snapshots.
+     * The state must not have changed since the previous step, and a rejected step must not change even the kernel's
+     * internal state. That check needs a small machine, and a kernel that can take snapshots.
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = changesSincePreviousStep(before);
         Kernel kernel = impl.kernel();
-        // If the step is to be rejected, save the kernel's internal state for a comparison afterwards.
         boolean isRejected = op.guard(before) != null;
         boolean takesSnapshot = isRejected && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
         Snapshot beforeRejection = takesSnapshot ? kernel.snapshot() : null;
@@ -279,10 +236,6 @@ public final class StepChecker {
         return changes;
     }
 
-    /**
-     * Checks that, after a step that has passed so far, every call can still finish and all memory can be freed. If
-     * not, that is a <em>stall</em>, and the step fails.
-     */
     private JudgedStep checkProgress(JudgedStep passed, int number) {
         Stall stall = impl.findStall();
         // A stall is not proven if the search for a way to finish has stopped at its limit of states.
@@ -293,9 +246,6 @@ public final class StepChecker {
         return stall == null ? passed : JudgedStep.failed(passed.outcome(), stall.toDivergence(number));
     }
 
-    /**
-     * Fails a step in which the implementation has thrown, either while running the step or while its state was read.
-     */
     JudgedStep judgeCrash(Outcome specified, Throwable thrown, int number) {
         Throwable failure = CaughtExceptions.findRealFailure(thrown);
         // A design with choices is judged by its promises, so name the rule that the exception breaks.

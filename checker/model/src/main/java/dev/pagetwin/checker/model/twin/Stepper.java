@@ -14,8 +14,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Takes steps on one side alone, either the specification or an implementation, from any saved state. The
- * {@link LivenessCheck} searches through this interface, and so works for both.
+ * Takes steps on one side alone, from any saved state, so that the {@link LivenessCheck} works for both.
  *
  * @param <S> an immutable state. The same step must have the same outcome in equal states
  */
@@ -39,24 +38,17 @@ interface Stepper<S extends Object> {
         }
     };
 
-    /** A step's result and the state after it. */
     record Stepped<S extends Object>(Result result, S state) {}
 
     Stepped<S> step(S state, Op op);
 
-    /**
-     * Converts the state to the specification's type. The specification also records which values user space has
-     * stored, but an implementation does not, so that part may be empty.
-     */
+    /** An implementation does not record what user space has stored, so that part may be empty. */
     Machine machine(S state);
 
-    /**
-     * Describes each leak of memory for tags. A leak is either tags that were saved for swap and are no longer needed,
-     * or a block of RAM that stays reserved for tags although no page uses it.
-     */
+    /** Describes saved tags that are no longer needed, and reserved blocks that no page uses. */
     List<String> leakedTags(S state);
 
-    /** Takes steps in an implementation. Each method of the returned stepper overwrites the kernel's current state. */
+    /** Each method of the returned stepper overwrites the kernel's current state. */
     static Stepper<Snapshot> ofImplementation(Kernel kernel, Abstraction abstraction, Bounds bounds) {
         Machine boot = Machine.boot(bounds);
         return new Stepper<>() {

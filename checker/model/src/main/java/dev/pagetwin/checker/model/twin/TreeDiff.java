@@ -15,13 +15,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Lists the differences between the specification's state and the implementation's, for a report. Both are records of
- * the same type. This class compares them field by field, and descends into nested records and maps. Each differing
- * leaf becomes a {@link Difference} with a path such as {@code mm A / pte v0 / dirty}, in declaration order.
- */
+/** Compares two states field by field. Each differing leaf becomes a {@link Difference}, in declaration order. */
 final class TreeDiff {
-    /** How a path names one entry of a map field. For example, the entry v0 of {@code ptes} becomes "pte v0". */
+    /** How a path names an entry of a map: the entry v0 of {@code ptes} becomes "pte v0". */
     static final Map<String, String> ENTRY_LABELS = Map.ofEntries(
             Map.entry("mms", "mm"),
             Map.entry("vmas", "vma"),
@@ -51,14 +47,12 @@ final class TreeDiff {
 
     private TreeDiff() {}
 
-    /** The differences between two records of one type. */
     public static List<Difference> between(Record spec, Record impl) {
         TreeDiff diff = new TreeDiff();
         diff.compareRecords(List.of(), spec, impl);
         return diff.found;
     }
 
-    /** A field's name in a path. */
     static String label(RecordComponent component) {
         return LABELS.getOrDefault(component.getName(), component.getName());
     }
@@ -70,7 +64,6 @@ final class TreeDiff {
         }
     }
 
-    /** Compares the two values of {@code part}, which is a field or a map entry below {@code path}. */
     private void compareValues(List<Part> path, Part part, @Nullable Object spec, @Nullable Object impl) {
         if (Objects.equals(spec, impl)) {
             return;
@@ -94,10 +87,6 @@ final class TreeDiff {
         }
     }
 
-    /**
-     * Compares two maps for every possible key; {@code universe()} lists these keys. An entry is labelled with {@code
-     * entryLabel} and its key.
-     */
     private void compareMaps(List<Part> path, String entryLabel, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             Id key = spec.universe().get(i);

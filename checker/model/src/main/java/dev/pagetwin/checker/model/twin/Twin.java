@@ -25,37 +25,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>After each step, the twin compares the results and the states of the two sides, and checks the specification's
  * rules. The first failure, called a {@link Divergence}, ends the run.
  *
- * <p>The part of the implementation that manages memory tags is a {@link Design}, which may be a user's code. A design
- * has some freedom: for example, it may restore a page's tags earlier than the specification does. That is no failure.
- * If the {@link Compare} mode permits such choices, the specification copies the restored tags into its own state, and
- * both sides go on from there.
+ * <p>A design has some freedom: for example, it may restore a page's tags earlier than the specification does. That is
+ * no failure. If the {@link Compare} mode permits such choices, the specification copies the restored tags into its own
+ * state, and both sides go on from there.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
-    /** The design under test; null if the caller has supplied a booted kernel instead of a design. */
+    /** Null if the caller has supplied a booted kernel instead of a design. */
     private final @Nullable Design design;
 
-    /** What is compared after each step. */
     private final Compare compare;
 
-    /** Is told about each step, to measure coverage. */
     private final RunObserver observer;
 
-    /** Evaluates the specification's rules. Both checkers share it. */
     private final Oracle ruleOracle = new Oracle();
 
     private final Implementation impl;
 
-    /** Runs a step with every check. */
     private final StepChecker fullChecker;
 
-    /** Runs a step with fewer checks, for long runs. */
     private final RunShortcuts quickChecker;
 
     /** The design's own invariants that are false before the first step, which is then not to blame. */
     private final List<String> brokenAtBoot;
 
-    /** The specification's current state. */
     private Machine machine;
 
     private final List<Op> ops = new ArrayList<>();
@@ -107,10 +100,7 @@ public final class Twin {
         }
     }
 
-    /**
-     * Boots a design. Any hang, and a crash of pagetwin's own implementation, become an {@link UnshrunkFailure}:
-     * there are no steps to shrink. Other exceptions are left to the caller.
-     */
+    /** A hang, or a crash of pagetwin's own code, becomes an {@link UnshrunkFailure}: there are no steps to shrink. */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
         Watchdog.WatchedStep reportHang = stuckFrame -> {
             throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.errorForHangIn(stuckFrame));
@@ -154,7 +144,6 @@ public final class Twin {
         return Collections.unmodifiableList(ops);
     }
 
-    /** A live view of the specification's result of each step. */
     List<Result> results() {
         return Collections.unmodifiableList(results);
     }
@@ -214,10 +203,7 @@ public final class Twin {
         return divergence;
     }
 
-    /**
-     * Like {@link #step}, but skips the state invariants if both sides end in the same state. The specification has
-     * reached that state without the design's help, so the invariants cannot show a bug of the design.
-     */
+    /** Skips the state invariants if both sides end in the same state, since they cannot then show a design's bug. */
     @Nullable
     Divergence stepSkippingInvariants(Op op) {
         if (hasCopiedFromDesign) {
@@ -248,7 +234,7 @@ public final class Twin {
         return Raced.accessDuring(op) != null || Raced.withoutRace(op) instanceof Bulk;
     }
 
-    /** Runs every check on the current state, without taking a step. A failure is blamed on the last step. */
+    /** Runs every check without taking a step. A failure is blamed on the last step. */
     @Nullable
     Divergence checkState() {
         JudgedStep verdict = fullChecker.judgeState(machine, stepNumber());
@@ -257,17 +243,11 @@ public final class Twin {
         return divergence;
     }
 
-    /** The number of the step that was recorded last, from 1. */
     private int stepNumber() {
         return ops.size();
     }
 
-    /**
-     * Records the next step, and returns the operation to run, which normally is {@code op} itself.
-     *
-     * <p>A {@link Raced} step includes something that another CPU does meanwhile. If that race is impossible now, or
-     * cannot be checked, the step runs without it.
-     */
+    /** Returns the operation to run: without its race, if that is impossible now or cannot be checked. */
     private Op recordStep(Op op) {
         if (divergence != null) {
             throw new IllegalStateException("the run is over");
@@ -292,7 +272,6 @@ public final class Twin {
         return op.guard(machine) == null;
     }
 
-    /** Records the step's result, tells the observer, and moves to the state after the step. */
     private void finishStep(Op op, JudgedStep verdict) {
         Result result = verdict.outcome().result();
         results.add(result);
@@ -303,7 +282,6 @@ public final class Twin {
         applyVerdict(verdict);
     }
 
-    /** Takes over the new state, and the failure if there is one. */
     private void applyVerdict(JudgedStep verdict) {
         machine = verdict.outcome().machine();
         hasCopiedFromDesign |= verdict.differsFromReference();
@@ -315,14 +293,10 @@ public final class Twin {
             found = Divergence.of(1, List.of(new Difference(StatePath.AT_BOOT, "true", "false")), brokenAtBoot);
         }
         divergence = found;
-        // Some rules do not fail a step, but ask that a person reviews it. Pass their names on.
         ruleOracle.reportReviews(observer);
     }
 
-    /**
-     * A design's author can name conditions that the tests should reach at least once. Tells the observer whether each
-     * condition holds now. The state after a failure does not count.
-     */
+    /** The state after a failure does not count. */
     private void reportDesignCoverage() {
         if (divergence == null) {
             impl.ownProperties().conditionsReached(machine).forEach(observer::onConditionChecked);

@@ -106,7 +106,6 @@ public final class TwinSteps extends Steps {
                 regions);
     }
 
-    /** The steps so far. */
     public List<Op> ops() {
         return twin.ops();
     }

@@ -14,12 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ends a check with a failure that is reported as it is. Normally a failure is first shrunk, by running it again with
- * fewer steps. That is impossible in three cases: the implementation crashes while it boots, never returns from a step,
- * or does not fail twice in the same way. The message says which.
- *
- * <p>The exception carries what the report needs: the implementation under test ({@link Design}), the size of the
- * machine ({@link Bounds}), the mode of comparison, and the steps.
+ * Ends a check with a failure that cannot be shrunk: the implementation crashes while it boots, never returns from a
+ * step, or does not fail twice in the same way.
  */
 public final class UnshrunkFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -39,10 +35,7 @@ public final class UnshrunkFailure extends RuntimeException {
         this.run = new Run(List.copyOf(ops), runOnSpecification(bounds, ops), divergence);
     }
 
-    /**
-     * A crash or hang during boot. A counterexample needs at least one step. Any first step would fail, so an mmap
-     * serves as a placeholder.
-     */
+    /** A counterexample needs a step, and any first step would fail, so an mmap serves as a placeholder. */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
         List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), /* len= */ 1, Prot.RW, /* mte= */ false));
         Divergence divergence = Divergence.ofException(/* step= */ 1, crash, /* broken= */ List.of());
@@ -50,11 +43,6 @@ public final class UnshrunkFailure extends RuntimeException {
                 "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
     }
 
-    /**
-     * An endless loop in the last of the steps.
-     *
-     * @param stuckFrame the stack frame of the method that does not return
-     */
     static UnshrunkFailure endless(
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement stuckFrame) {
         Divergence divergence =
@@ -65,14 +53,12 @@ public final class UnshrunkFailure extends RuntimeException {
         return failure;
     }
 
-    /** A failure that did not occur again when the same steps were replayed. */
     public static UnshrunkFailure notRepeated(
             Design design, Bounds bounds, Compare compare, List<Op> ops, Divergence divergence) {
         String reason = "The same steps do not always fail. Look for a static field that kernels or threads share.";
         return new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
     }
 
-    /** Runs the steps on the specification alone, and returns the result of each. */
     private static List<Result> runOnSpecification(Bounds bounds, List<Op> ops) {
         List<Result> results = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
@@ -84,10 +70,7 @@ public final class UnshrunkFailure extends RuntimeException {
         return results;
     }
 
-    /**
-     * Whether the failure is an endless loop that the {@link Watchdog} has detected. Such a failure may vary between
-     * runs of a parallel search, because any of the threads may get stuck first.
-     */
+    /** An endless loop may vary between runs of a parallel search, because any thread may get stuck first. */
     public boolean isEndless() {
         return isEndless;
     }
@@ -104,7 +87,6 @@ public final class UnshrunkFailure extends RuntimeException {
         return compare;
     }
 
-    /** The steps up to the one that has failed. */
     public Run run() {
         return run;
     }

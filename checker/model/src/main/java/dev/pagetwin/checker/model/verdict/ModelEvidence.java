@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.verdict;
 
 import dev.pagetwin.checker.common.result.TestResult;
 
-/** An observation about a design. Evidence describes itself, and leaves its verdict to {@link ModelVerdicts}. */
+/** An observation about a design. It describes itself, and leaves its verdict to {@link ModelVerdicts}. */
 public sealed interface ModelEvidence permits RunEvidence, SearchEvidence {
     /** The name of the result in reports. */
     String test();

@@ -4,11 +4,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.List;
 
-/**
- * What a search over many runs or states has covered. {@link ModelVerdicts} turns this evidence into a verdict, such as
- * PASS or FAIL. In each record, {@code test} is the name in reports, and {@code message} says in one line what was
- * observed. A <em>preset</em> is a machine size with a set of enabled operations.
- */
+/** What a search over many runs or states has covered. */
 public sealed interface SearchEvidence extends ModelEvidence {
     /** The random runs in one preset. */
     record RandomRuns(String test, long steps) implements SearchEvidence {
@@ -19,10 +15,8 @@ public sealed interface SearchEvidence extends ModelEvidence {
     }
 
     /**
-     * The exhaustive search of one preset.
-     *
-     * @param gaps why the search is incomplete: each limit that it has hit, and each situation that it has failed to
-     *     reach. Empty if the search is complete
+     * The exhaustive search of one preset. Its {@code gaps} are the limits that it hit and the situations that it
+     * missed.
      */
     record Explored(String test, long states, List<String> gaps) implements SearchEvidence {
         @Override
@@ -32,14 +26,8 @@ public sealed interface SearchEvidence extends ModelEvidence {
     }
 
     /**
-     * A check of a <em>core</em>, which is a small specification of one subsystem. The check either searches all states
-     * of the core, or verifies in one preset that the full specification behaves as the core does.
-     *
-     * <p>The command {@code replay} cannot run a core. So a failure gets no counterexample file, and its steps are
-     * printed with the result instead.
-     *
-     * @param trace the steps of a failure; empty if there is none
-     * @param exhausted whether every state was visited
+     * The search of a core, or of its tie. {@code replay} cannot run a core, so a failure's {@code trace} is printed
+     * instead.
      */
     record CoreSearch(String test, String message, List<String> trace, boolean exhausted) implements SearchEvidence {
         @Override
@@ -60,14 +48,10 @@ public sealed interface SearchEvidence extends ModelEvidence {
         }
     }
 
-    /** The search for a bug that is kept on purpose, to test that pagetwin finds it. */
+    /** The search for a seeded bug. */
     record Hunted(String test, boolean found, String message) implements SearchEvidence {}
 
-    /**
-     * The searches and calculations that answer the questions from the review of a kernel patch.
-     *
-     * @param complete whether every search has run to its end, without hitting a limit
-     */
+    /** The searches and calculations that answer the questions from the review of a kernel patch. */
     record Reviewed(boolean foundBug, boolean complete) implements SearchEvidence {
         @Override
         public String test() {

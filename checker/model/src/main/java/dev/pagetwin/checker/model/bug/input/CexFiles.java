@@ -29,13 +29,8 @@ import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds and reads the counterexample files that a user names on the command line. An argument may be a path,
- * {@code -} for standard input, or the name of a seeded bug. A seeded bug is a deliberate bug for testing the checker;
- * its name stands for its counterexample file in the repository. Every problem becomes a {@link BadInput} with a
- * message for the user.
- *
- * <p>There are two kinds of counterexample. One lists steps of pagetwin's Java model. The other lists system calls for
- * a real kernel. This class parses the first kind, and only recognises the second. Either kind may come inside a mail.
+ * Finds and reads the counterexamples that a user names by path, by {@code -} for standard input, or by a seeded bug's
+ * id. Every problem becomes a {@link BadInput}. Those of system calls are only recognised, not parsed.
  */
 public final class CexFiles {
     private static final List<String> MAILS = List.of(".mbox", ".mbx", ".eml");
@@ -64,20 +59,12 @@ public final class CexFiles {
 
     private CexFiles() {}
 
-    /**
-     * Reads a file, or standard input for {@code -}.
-     *
-     * @throws BadInput if the input cannot be read, or is not a valid counterexample of model steps
-     */
+    /** @throws BadInput if the input cannot be read, or is not a valid counterexample of model steps */
     public static CexFile read(Path file) {
         return readUnparsed(file).parseSteps();
     }
 
-    /**
-     * Like {@link #read}, without parsing.
-     *
-     * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
-     */
+    /** @throws BadInput if the path is neither a readable file nor the name of a seeded bug */
     public static Input readUnparsed(Path file) {
         if (Files.isDirectory(file)) {
             String problem = Files.isReadable(file)
@@ -101,7 +88,6 @@ public final class CexFiles {
         }
     }
 
-    /** The error for a missing file. If the user may have meant a seeded bug, it suggests a similar name. */
     private static BadInput notFound(Path file, NoSuchFileException e) {
         String name = file.toString();
         boolean looksLikeBugName = name.matches("[a-z0-9-]+");
@@ -118,25 +104,14 @@ public final class CexFiles {
         return new BadInput(path + ": cannot be read, " + Output.reason(e));
     }
 
-    /**
-     * The unparsed bytes of a counterexample of either kind. The caller first asks {@link #hasSystemCalls} and then
-     * chooses a parser. The bytes are kept in memory in between, because standard input can be read only once.
-     */
+    /** The unparsed bytes of a counterexample, kept in memory because standard input can be read only once. */
     public record Input(String name, byte[] bytes) {
-        /**
-         * Whether the file or mail holds a kernel's counterexample, which has system calls in place of steps.
-         *
-         * @throws BadInput if the input is a malformed mail
-         */
+        /** @throws BadInput if the input is a malformed mail */
         public boolean hasSystemCalls() {
             return excerpts().stream().anyMatch(CexExcerpt::hasSystemCalls);
         }
 
-        /**
-         * Every counterexample in the file or mail.
-         *
-         * @throws BadInput if the input is beyond a limit, is not text, or is a malformed mail
-         */
+        /** @throws BadInput if the input is beyond a limit, is not text, or is a malformed mail */
         public List<CexExcerpt> excerpts() {
             try {
                 return CexExcerpt.findAll(name, bytes);
@@ -154,11 +129,7 @@ public final class CexFiles {
             }
         }
 
-        /**
-         * Parses one of the {@link #excerpts} as a counterexample of model steps.
-         *
-         * @throws BadInput if it is malformed
-         */
+        /** @throws BadInput if it is malformed */
         public CexFile parseSteps(CexExcerpt excerpt) {
             try {
                 // The blank lines keep the line numbers, at which reports point.
@@ -169,11 +140,7 @@ public final class CexFiles {
             }
         }
 
-        /**
-         * Parses the bytes as a counterexample of model steps.
-         *
-         * @throws BadInput if the input is not a valid counterexample of model steps
-         */
+        /** @throws BadInput if the input is not a valid counterexample of model steps */
         public CexFile parseSteps() {
             try {
                 return new CexFile(name, InputText.decode(bytes), Counterexamples.parse(name, bytes));
@@ -190,11 +157,7 @@ public final class CexFiles {
         }
     }
 
-    /**
-     * Reports a problem that the caller has found in the file. Does nothing if {@code problem} is null.
-     *
-     * @throws BadInput if {@code problem} is not null
-     */
+    /** @throws BadInput if {@code problem} is not null */
     public static void rejectIfProblem(CexFile file, @Nullable String problem) {
         if (problem != null) {
             throw new BadInput(file.name() + ": " + problem);
@@ -227,22 +190,18 @@ public final class CexFiles {
         return files.stream().distinct().toList();
     }
 
-    /**
-     * Resolves an argument as an existing path, a seeded bug's name or a file in the project's {@code counterexamples}
-     * directory, in that order. Returns the argument unchanged if it is none of these.
-     */
+    /** Tries an existing path, a seeded bug's id, then a file in {@code counterexamples}. Else returns the argument. */
     public static Path resolveArgument(Path argument) {
         if (Files.exists(argument)) {
             return argument;
         }
         SeededBug bug = SeededBugs.named(argument.toString());
         if (bug != null) {
-            // Prefer a relative path, which is shorter in messages.
             Path workingDirectory = Path.of("").toAbsolutePath();
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
-        // The manual's examples use paths such as counterexamples/x.cex, which are relative to the repository's root.
-        // Make them work from any directory. That root is the parent of Counterexamples.directory().
+        // The manual's paths, such as counterexamples/x.cex, are relative to the repository's root. Make them work from
+        // any directory.
         boolean namesCounterexampleDirectory = StreamSupport.stream(argument.spliterator(), false)
                 .anyMatch(name -> name.toString().equals("counterexamples"));
         if (!namesCounterexampleDirectory) {
@@ -253,7 +212,7 @@ public final class CexFiles {
     }
 
     /**
-     * Returns every counterexample below a directory, sorted. The list is never empty.
+     * Sorted, and never empty.
      *
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */
@@ -261,11 +220,7 @@ public final class CexFiles {
         return listFilesBelow(directory, List.of(Counterexamples.EXTENSION));
     }
 
-    /**
-     * The files below a directory that have one of these suffixes, sorted.
-     *
-     * @throws BadInput if the directory cannot be read, or has no such file
-     */
+    /** @throws BadInput if the directory cannot be read, or has no such file */
     public static List<Path> listFilesBelow(Path directory, List<String> suffixes) {
         List<Path> files = listTestsBelow(directory, suffixes).stream()
                 .filter(file -> hasSuffix(file, suffixes) || Files.isDirectory(file))
@@ -369,7 +324,6 @@ public final class CexFiles {
         }
     }
 
-    /** Whether the name ends in one of these lower-case suffixes, in any case. */
     public static boolean hasSuffix(Path file, List<String> suffixes) {
         return suffixes.stream().anyMatch(suffix -> hasSuffix(file.toString(), suffix));
     }

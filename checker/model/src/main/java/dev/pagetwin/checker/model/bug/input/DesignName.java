@@ -16,13 +16,10 @@ import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells the workers of a compute cluster which design (implementation under test) to load. A loaded design cannot be
- * serialised. So the driver sends this record instead, and each worker calls {@link #design}.
+ * Tells a cluster's workers which design to load, since a loaded design cannot be serialised.
  *
- * @param bug the id of a seeded (deliberately planted) bug, to load the design that has this bug; otherwise null
+ * @param bug the id of a seeded bug whose design to load, or null
  * @param name the name of a built-in design, or the name of a user's class with any parameters
- * @param classpath where a user's class is found
- * @param compare how strictly the design is compared with the specification
  * @param shipped the files of the class path, to be sent to the workers; null unless {@link #shippedTo} added them
  */
 public record DesignName(
@@ -33,12 +30,10 @@ public record DesignName(
         @Nullable ShippedClasses shipped) implements Serializable {
     private static final long serialVersionUID = 1L;
 
-    /** A design whose class files need not be sent to the workers. */
     public DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare) {
         this(bug, name, classpath, compare, /* shipped= */ null);
     }
 
-    /** A design whose whole state must match the specification's, and whose class files need not be sent. */
     public DesignName(@Nullable String bug, String name, List<String> classpath) {
         this(bug, name, classpath, Compare.STATE);
     }
@@ -52,7 +47,6 @@ public record DesignName(
         if (classpath.isEmpty()) {
             return this;
         }
-        // Pack the class path into one archive, which the cluster sends to each worker once.
         ShippedClasses classes = new ShippedClasses(
                 /* id= */ UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
         return new DesignName(bug, name, classpath, compare, classes);
@@ -63,8 +57,7 @@ public record DesignName(
     }
 
     /**
-     * Loads the design: that of the seeded bug if there is one, else a built-in design, else the user's class. Each
-     * worker process caches the design of the latest shipment.
+     * Each worker process caches the design of the latest shipment.
      *
      * @throws BadInput if the design's class cannot be loaded
      * @throws IllegalArgumentException if the seeded bug is unknown
@@ -85,11 +78,7 @@ public record DesignName(
         }
     }
 
-    /**
-     * Looks up a seeded bug.
-     *
-     * @throws IllegalArgumentException if the id is unknown
-     */
+    /** @throws IllegalArgumentException if the id is unknown */
     public static SeededBug requireSeededBug(String id) {
         SeededBug bug = SeededBugs.named(id);
         if (bug == null) {

@@ -18,7 +18,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A design's class path, which a cluster sends to each worker once.
  *
  * @param id identifies the shipment in all its serialised copies
- * @param archive fetches the classes
  */
 public record ShippedClasses(UUID id, Cluster.Job<byte[]> archive) implements Serializable {
     private static final long serialVersionUID = 1L;

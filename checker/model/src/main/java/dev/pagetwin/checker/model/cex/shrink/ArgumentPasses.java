@@ -11,15 +11,10 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrinks a failing run by changing the arguments of its steps, for example {@code len=4} to {@code len=1}. There are
- * three passes: {@link #changeSingleArguments}, {@link #changeArgumentPairs} and {@link #changeValueInAllSteps}. Each
- * offers edited runs to {@link BestRun}, and returns whether any was accepted.
- *
- * <p>{@link BestRun} accepts a run if it is simpler and has the same failure. That can happen in the middle of a loop,
- * and the accepted run may have other steps. So before each edit, a pass asks {@link #canChange} again.
+ * Shrinks by changing arguments. A run accepted in the middle of a loop may have other steps, so a pass asks
+ * {@link #canChange} before each edit.
  */
 final class ArgumentPasses {
-    /** How many of an argument's simplest values are tried. */
     private static final int SIMPLEST_VALUES_TRIED = 16;
 
     private final SimplicityRanking simplicity;
@@ -28,7 +23,6 @@ final class ArgumentPasses {
         this.simplicity = simplicity;
     }
 
-    /** Changes one argument of one step at a time. */
     boolean changeSingleArguments(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
@@ -44,7 +38,7 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    /** Changes two arguments of one step, such as a page fault's page and write flag. Slow, so only for short runs. */
+    /** Slow, so only for short runs. */
     boolean changeArgumentPairs(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
@@ -74,15 +68,11 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    /** Whether a value names an object, such as a process or a frame, that the run does not use yet. */
     private static boolean isNewId(@Nullable Object value, List<Id> used) {
         return value instanceof Id id && !used.contains(id);
     }
 
-    /**
-     * Replaces a value wherever it occurs. For example, {@code tag=5} becomes {@code tag=1} in all steps. Arguments
-     * that name an object, such as a process or a frame, are left to {@link RenumberingPasses}.
-     */
+    /** For example, {@code tag=5} becomes {@code tag=1} in all steps. Ids are left to {@link RenumberingPasses}. */
     boolean changeValueInAllSteps(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
@@ -95,7 +85,6 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    /** Takes the value of one step's argument, and tries its alternatives in all steps that have that value. */
     private boolean changeThisValueInAllSteps(BestRun best, int index, OpKind.Arg arg) {
         boolean accepted = false;
         for (@Nullable Object value : alternatives(best, index, arg)) {
@@ -107,7 +96,6 @@ final class ArgumentPasses {
         return accepted;
     }
 
-    /** Replaces {@code from} with {@code to} in every argument that has the name and type of {@code target}. */
     private static List<Op> withValueReplaced(
             List<Op> ops, OpKind.Arg target, @Nullable Object from, @Nullable Object to) {
         List<Op> changed = new ArrayList<>();
@@ -125,10 +113,8 @@ final class ArgumentPasses {
     }
 
     /**
-     * The other values to try for an argument, simplest first. The <em>rank</em> of a value is its position among the
-     * argument's values, from 0 for the simplest. If the current value has rank 100, the result has the ranks 0 to 15,
-     * 50 and 99. If it has rank 2, the result still goes up to rank 15: a less simple value may make other steps
-     * needless, and a shorter run is always simpler.
+     * For a value of rank 100: the ranks 0 to 15, 50 and 99. Ranks above the current one are tried too, since a less
+     * simple value may make other steps needless.
      */
     List<@Nullable Object> alternatives(BestRun best, int index, OpKind.Arg arg) {
         List<@Nullable Object> valuesByRank = simplicity.valuesSimplestFirst(arg);
@@ -155,12 +141,10 @@ final class ArgumentPasses {
         return stepHasArgument(best, index, arg) && !best.isOutOfBudget();
     }
 
-    /** Whether the step at an index still has this argument; the run may have changed. */
     static boolean stepHasArgument(BestRun best, int index, OpKind.Arg arg) {
         return argumentsOfStep(best, index).contains(arg);
     }
 
-    /** The arguments of the step at an index; empty if out of range. */
     static List<OpKind.Arg> argumentsOfStep(BestRun best, int index) {
         return index < best.size() ? Ops.kindOf(best.step(index)).args() : List.of();
     }

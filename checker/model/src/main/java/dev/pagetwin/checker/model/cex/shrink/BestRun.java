@@ -5,38 +5,26 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Holds the simplest failing run that the {@link Minimiser} has found so far while shrinking.
- *
- * <p>The minimiser edits the steps of this run, and {@link #offer offers} the result as a <em>candidate</em>. The
- * candidate becomes the best run if it has the same failure and a smaller {@link RunComplexity}, for example fewer
- * steps.
- *
- * <p>Once the run is nearly minimal, the minimiser also polishes its system calls, each of which can take several
- * steps. It replaces calls that few programs make (see {@link RareCalls}), and separates calls that overlap.
+ * The simplest failing run so far. A candidate replaces it if it has the same failure and a smaller
+ * {@link RunComplexity}.
  */
 final class BestRun {
-    /** A run with at most this many steps is short enough for the edits that take quadratic time. */
+    /** Short enough for the edits that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
-    /** Runs the candidates within the budget. Skips those that have been tried in vain before. */
     private final CandidateRunner runner;
 
-    /** Rates how simple steps are, for the {@link RunComplexity}. */
     private final SimplicityRanking simplicity;
 
-    /** Set by {@link #avoidOverlappingCalls}. */
     private boolean countsOverlappingCalls;
 
-    /** Set by {@link #avoidRareCalls}. */
     private boolean avoidsRareCalls;
 
-    /** The best run so far. */
     private Run run;
 
-    /** The complexity of {@link #run}. */
     private RunComplexity complexity;
 
-    /** Starts with {@code ops} as the best run. They must have the wanted failure. */
+    /** {@code ops} must have the wanted failure. */
     BestRun(
             List<Op> ops,
             Trial trial,
@@ -47,14 +35,10 @@ final class BestRun {
         this.simplicity = simplicity;
         this.run = runner.runOriginal(ops);
         this.complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
-        // The first improvement: drop the steps that have no effect.
         adopt(runner.dropRejectedSteps(run));
     }
 
-    /**
-     * Makes the candidate the best run if it has the same failure and a smaller complexity. Returns whether it did.
-     * Steps that the edit has made impossible, so that the specification rejects them, are dropped first.
-     */
+    /** Returns whether the candidate was adopted. Steps that the specification now rejects are dropped first. */
     boolean offer(List<Op> candidate) {
         if (candidate.isEmpty() || candidate.equals(ops())) {
             return false;
@@ -87,7 +71,6 @@ final class BestRun {
         return RunComplexity.of(steps, simplicity, countsOverlappingCalls);
     }
 
-    /** Offers the best run with another step at this index. */
     boolean offerWithStepReplaced(int index, Op step) {
         return offer(StepEdits.with(ops(), index, step));
     }
@@ -102,9 +85,8 @@ final class BestRun {
     }
 
     /**
-     * Makes the candidate the best run if it has the same failure, fewer {@link RareCalls}, and no more calls in all.
-     * Returns whether it did. Unlike {@link #offer}, this can make the run longer, up to {@code maxSteps}, because the
-     * call that replaces a rare call may take more steps.
+     * Adopts a candidate with the same failure, fewer {@link RareCalls} and no more calls. It may grow to
+     * {@code maxSteps}, because the replacing call may take more steps.
      */
     boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
         Run failing = runner.runIfSameFailure(candidate);
@@ -131,17 +113,14 @@ final class BestRun {
 
     // ---- overlapping calls
 
-    /**
-     * From now on, overlapping calls count in the complexity. Two calls overlap if one starts before the other has
-     * ended. If two runs are otherwise equally simple, the run with fewer overlapping calls wins.
-     */
+    /** From now on, of two runs that are otherwise equally simple, the one with fewer overlapping calls wins. */
     void avoidOverlappingCalls() {
         countsOverlappingCalls = true;
         complexity = complexityOf(ops());
         runner.stopSkipping();
     }
 
-    /** Whether any calls overlap. Always false before {@link #avoidOverlappingCalls}. */
+    /** Always false before {@link #avoidOverlappingCalls}. */
     boolean hasOverlappingCalls() {
         return complexity.overlaps() > 0;
     }
@@ -160,7 +139,6 @@ final class BestRun {
         return run.ops().size();
     }
 
-    /** Whether the best run is short enough for the edits that take quadratic time. */
     boolean isShort() {
         return size() <= MAX_SHORT_LENGTH;
     }
@@ -169,12 +147,10 @@ final class BestRun {
         return run;
     }
 
-    /** How many lists of steps have been run. */
     long trials() {
         return runner.trials();
     }
 
-    /** Whether the budget has run out; nothing is accepted any more. */
     boolean isOutOfBudget() {
         return runner.isOutOfBudget();
     }

@@ -13,43 +13,30 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the smallest failing run that the {@link SizeShrinker} has found so far. That is a {@link SizedRun}: the steps
- * together with the sizes of their machine, since both get shrunk. Each edit of that run yields a <em>candidate</em>,
- * which {@link #offer} runs and adopts if it still has the same failure.
- *
- * <p>Running a candidate uses up some of a budget of work. The budget is renewed whenever the best run has become
- * clearly smaller. The <em>size</em> of a run is its number of steps times the number of PTEs, frames, swap slots and
- * shmem pages in its simulated machine.
+ * The {@link SizeShrinker}'s smallest failing run so far. A run's size is its steps times the PTEs, frames, slots and
+ * shmem pages of its machine.
  */
 final class BestSizedRun {
-    /**
-     * The budget is renewed once the size has fallen by this much. So the number of renewals grows only with the
-     * logarithm of the size.
-     */
+    /** The gain that renews the budget. So renewals grow only with the logarithm of the size. */
     private static final int REQUIRED_GAIN_PERCENT = 20;
 
-    /** Comparing the whole states of the two models is slow. So that is done only in a candidate's last few steps. */
+    /** Comparing whole states is slow, so it is done only in a candidate's last steps. */
     private static final int LAST_STEPS_COMPARED = 4;
 
-    /** The implementation under test. */
     private final Design design;
 
-    /** What is compared with the specification after each step. */
     private final Compare compare;
 
     private final FailureIdentity wantedFailure;
 
-    /** The operations that a candidate may use. */
     private final Predicate<Op> allowed;
 
-    /** Signals that shrinking has been cancelled. */
     private final Stop stop;
 
     private final ShrinkWorkBudget budget;
 
     private SizedRun best;
 
-    /** The size of the best run when it last became clearly smaller. */
     private long sizeAtLastProgress;
 
     private long adoptions;
@@ -72,12 +59,10 @@ final class BestSizedRun {
         this.budget = budget;
     }
 
-    /** How many candidates have been adopted so far. */
     long adoptions() {
         return adoptions;
     }
 
-    /** The best run so far. */
     SizedRun run() {
         return best;
     }
@@ -91,8 +76,8 @@ final class BestSizedRun {
     }
 
     /**
-     * Makes a candidate the best run if it has the wanted failure, and returns whether it did. An edit can make later
-     * steps impossible, so that the specification <em>rejects</em> them. These steps are dropped too.
+     * Adopts a candidate with the wanted failure, without the steps that the specification now rejects. Returns whether
+     * it did.
      */
     boolean offer(SizedRun candidate) {
         Run run = candidate.equals(best) ? null : runIfSameFailure(candidate);
@@ -110,7 +95,6 @@ final class BestSizedRun {
         return true;
     }
 
-    /** Returns the steps of a failing run without the rejected steps. If that loses the failure, returns all steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
         List<Op> rest = CandidateRunner.stepsNotRejected(run);
         Run shorterRun = rest.size() < run.ops().size() ? runIfSameFailure(new SizedRun(bounds, rest)) : null;
@@ -121,7 +105,6 @@ final class BestSizedRun {
         return (long) run.ops().size() * ModelSize.stateEntries(run.bounds());
     }
 
-    /** Runs a candidate if the budget allows. Returns null unless it has the wanted failure. */
     private @Nullable Run runIfSameFailure(SizedRun candidate) {
         if (stop.shouldStop()) {
             budget.useUp();
@@ -142,10 +125,7 @@ final class BestSizedRun {
         }
     }
 
-    /**
-     * Whether the run has the wanted failure. If the implementation is patched code, a failure that also occurs without
-     * the patch is another bug, and does not count.
-     */
+    /** A failure that also occurs without the design's patch is another bug, and does not count. */
     boolean hasWantedFailure(Bounds bounds, Run run) {
         return wantedFailure.matches(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
     }

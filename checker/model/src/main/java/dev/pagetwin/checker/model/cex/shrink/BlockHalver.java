@@ -10,12 +10,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Moves a run to a machine whose contpte blocks and large folios have half the size. The addresses, frames, slots and
- * lengths in the steps are scaled down to match. The caller checks whether the run still fails.
- *
- * @param oldBlockSize the number of PTEs in a contpte block before the halving
- */
+/** Moves a run to a machine whose contpte blocks and large folios have half the size, and scales its arguments. */
 record BlockHalver(int oldBlockSize) {
     static SizedRun halve(SizedRun run) {
         Bounds bounds = run.bounds();
@@ -27,7 +22,7 @@ record BlockHalver(int oldBlockSize) {
         return StepFitter.fit(new SizedRun(bounds, scaled), smaller);
     }
 
-    /** The order of a folio of half the size. A large folio keeps at least two pages. */
+    /** A large folio keeps at least two pages. */
     private static int lowerOrder(int order) {
         return Math.max(1, order - 1);
     }
@@ -51,7 +46,7 @@ record BlockHalver(int oldBlockSize) {
         return value;
     }
 
-    /** The first virtual page that the step names, or 0. */
+    /** Returns 0 if the step names no virtual page. */
     private static int firstAddress(Op op) {
         return StepEdits.idsUsedBy(List.of(op)).stream()
                 .filter(Va.class::isInstance)
@@ -61,9 +56,8 @@ record BlockHalver(int oldBlockSize) {
     }
 
     /**
-     * Maps an address, frame or slot to its index once blocks are half as long. An index near either end of its block
-     * keeps its distance to that end. The other indices all move to the middle of the new block. For a block of 8, the
-     * offsets 0 to 7 become 0, 1, 2, 2, 2, 2, 2, 3.
+     * An index near either end of its block keeps its distance to that end, and the others move to the middle. For a
+     * block of 8, the offsets 0 to 7 become 0, 1, 2, 2, 2, 2, 2, 3.
      */
     private int halvedIndex(int index) {
         int newBlockSize = oldBlockSize / 2;

@@ -9,24 +9,18 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs lists of steps for {@link BestRun}, and tells whether they have the failure that is being shrunk. Such a list is
- * a <em>candidate</em>. The budget limits how many of them are tried.
- */
+/** Runs candidates within the budget, and tells whether they have the failure that is being shrunk. */
 final class CandidateRunner {
     /** Longer candidates are not remembered, so that long runs do not fill the memory. */
     private static final int MAX_REMEMBERED_LENGTH = 64;
 
-    /** Runs a list of steps on the specification and the implementation. */
     private final Trial trial;
 
     private final FailureIdentity wantedFailure;
     private final ShrinkBudget budget;
 
-    /** Candidates that have been tried in vain, and are not run again. */
     private final Set<List<Op>> candidatesToSkip = new HashSet<>();
 
-    /** How often {@link #trial} has been run. */
     private long trialCount;
 
     private boolean isOutOfBudget;
@@ -37,7 +31,6 @@ final class CandidateRunner {
         this.budget = budget;
     }
 
-    /** Runs the steps that are to be shrunk. They must have the wanted failure. */
     Run runOriginal(List<Op> ops) {
         trialCount++;
         Run run = trial.run(ops);
@@ -47,7 +40,6 @@ final class CandidateRunner {
         return run;
     }
 
-    /** Returns the candidate's run if it has the wanted failure. Otherwise, or without budget, returns null. */
     @Nullable
     Run runIfSameFailure(List<Op> candidate) {
         if (isOutOfBudget || candidatesToSkip.contains(candidate)) {
@@ -66,11 +58,7 @@ final class CandidateRunner {
         return null;
     }
 
-    /**
-     * Returns the run without its rejected steps. An edit can make later steps impossible. The specification
-     * <em>rejects</em> such a step, which then has no effect. Stops early, with the latest failing run, if the failure
-     * disappears or the budget runs out.
-     */
+    /** Stops early, with the latest failing run, if the failure disappears or the budget runs out. */
     Run dropRejectedSteps(Run found) {
         Run shortest = found;
         while (true) {
@@ -83,7 +71,7 @@ final class CandidateRunner {
         }
     }
 
-    /** Returns the steps of a run without the rejected steps. The last step, which fails, always stays. */
+    /** The last step, which fails, always stays. */
     static List<Op> stepsNotRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;
@@ -95,7 +83,6 @@ final class CandidateRunner {
         return rest;
     }
 
-    /** Keeps a candidate from being run again, until {@link #stopSkipping}. */
     void skipFromNowOn(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
             candidatesToSkip.add(List.copyOf(candidate));

@@ -9,23 +9,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrinks a failing run by making three edits at once:
- *
- * <ol>
- *   <li>{@link #tryEachValue} changes an argument that is not an id. An <em>id</em> names an object, such as a
- *       process or a frame.
- *   <li>{@link #tryEachIdReplacement} replaces one id by another.
- *   <li>{@link #tryEachRemoval} removes a step, and offers the result to {@link BestRun}.
- * </ol>
- *
- * <p>Each of these methods makes its edit in every possible way, and calls the next method on each result. Each returns
- * whether {@link BestRun} accepted a run as simpler and still failing.
- *
- * <p>Single edits are not always enough. Suppose that a run has a needless fork, and then fails in the child or on a
- * copied page. Removing the fork alone loses the failure, because the later steps still name that child or page.
+ * Changes an argument, replaces an id and removes a step, all at once. Single edits are not always enough: removing a
+ * needless fork loses the failure while later steps still name the child or a copied page.
  */
 final class CombinedEditsPass {
-    /** Supplies the values to try for an argument. */
     private final ArgumentPasses argumentPasses;
 
     CombinedEditsPass(ArgumentPasses argumentPasses) {
@@ -56,7 +43,6 @@ final class CombinedEditsPass {
         return accepted;
     }
 
-    /** Tries the steps as they are, and then with each id replaced by each other id of the same type. */
     private static boolean tryEachIdReplacement(BestRun best, List<Op> edited) {
         boolean accepted = tryEachRemoval(best, edited);
         List<Id> ids = StepEdits.idsUsedBy(edited);
@@ -70,10 +56,6 @@ final class CombinedEditsPass {
         return accepted;
     }
 
-    /**
-     * Tries the steps as they are, and then with each step removed in turn. After a removal, it also tries to exchange
-     * the first process with each other process in the later steps.
-     */
     private static boolean tryEachRemoval(BestRun best, List<Op> edited) {
         boolean accepted = best.offer(edited);
         List<Id> mms = StepEdits.idsUsedBy(edited).stream()

@@ -6,21 +6,14 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says when two failures count as the same. Shrinking accepts a smaller run only if its failure {@link #matches} this
- * identity, so that it does not end up showing a different bug. A failure is described by a {@link Divergence}.
+ * Says when two failures count as the same, so that shrinking does not end up showing a different bug.
  *
- * @param failure the kind of failure, such as a crash or a violated invariant
- * @param broken the names of the properties (such as invariants) that must be violated; others may be violated too
- * @param headline the first violated property and the exception type that the failure must have, or null if any will do
+ * @param broken the properties that must be violated; others may be too
+ * @param headline null if any will do
  */
 public record FailureIdentity(
         FailureClass failure, List<String> broken, @Nullable Headline headline) {
-    /**
-     * What a report says first about a failure.
-     *
-     * @param property the first violated property, or empty if there is none
-     * @param exception the type of the exception in a crash, or empty if there is none
-     */
+    /** The first violated property, and the exception type of a crash. Each is empty if there is none. */
     public record Headline(String property, String exception) {
         static Headline of(Divergence divergence) {
             String property =
@@ -37,25 +30,20 @@ public record FailureIdentity(
         broken = List.copyOf(broken);
     }
 
-    /** Matches every failure of this kind that violates these properties, whatever its headline. */
     public FailureIdentity(FailureClass failure, List<String> broken) {
         this(failure, broken, /* headline= */ null);
     }
 
-    /**
-     * Matches the failures that have the target's kind and headline. For any matching failure, this method returns the
-     * same identity again. So each stage of shrinking can compute the identity anew, and still looks for the same bug.
-     */
+    /** Any matching failure gives the same identity again, so each stage of shrinking can compute it anew. */
     public static FailureIdentity of(Divergence target) {
         return new FailureIdentity(target.failure(), /* broken= */ List.of(), Headline.of(target));
     }
 
-    /** A copy that requires these properties to be violated, in place of {@code broken}. */
     public FailureIdentity withViolatedProperties(List<String> properties) {
         return new FailureIdentity(failure, properties, headline);
     }
 
-    /** Whether the failure has this identity. False for null, which stands for a run that has passed. */
+    /** False for null, which stands for a run that has passed. */
     public boolean matches(@Nullable Divergence divergence) {
         return divergence != null
                 && divergence.failure() == failure

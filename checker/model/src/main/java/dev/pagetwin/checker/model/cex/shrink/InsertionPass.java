@@ -12,18 +12,14 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrinks a failing run by inserting a new step, or by replacing one or two steps with a new step. The new step is
- * tried only where the specification allows it. Even an insertion can shorten the run: the run may then fail earlier,
- * or the specification may reject some later steps, which are then dropped.
- *
- * <p>Each edited run is offered to {@link BestRun}, which accepts it if it is simpler and has the same failure. The
- * methods return whether any run was accepted.
+ * Inserts a step, or replaces one or two steps with a new one. Even an insertion can shorten the run: it may fail
+ * earlier, or later steps may be rejected and dropped.
  */
 final class InsertionPass {
-    /** How many values are tried for a length, a tag or a flag of an inserted step: only the simplest. */
+    /** Only the simplest length, tag or flag. */
     private static final int VALUES_FOR_INSERTION = 1;
 
-    /** The same for a step that replaces two others. Two values cover both settings of a flag. */
+    /** Two values cover both settings of a flag. */
     private static final int VALUES_FOR_PAIR = 2;
 
     private final Bounds bounds;
@@ -35,8 +31,7 @@ final class InsertionPass {
     }
 
     boolean run(BestRun best) {
-        // This is slow, so it handles only short runs. First only insert a step. Then remove each step in turn, and
-        // insert a step anywhere in the rest.
+        // This is slow, so it handles only short runs.
         boolean accepted = best.isShort() && tryInsertions(best, best.ops());
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<Op> rest = new ArrayList<>(best.ops());
@@ -46,10 +41,7 @@ final class InsertionPass {
         return accepted || tryReplacingPairs(best);
     }
 
-    /**
-     * Replaces two adjacent steps with a single step. For example, one write fault can replace a read of the zero page
-     * and the write after it.
-     */
+    /** For example, one write fault can replace a read of the zero page and the write after it. */
     private boolean tryReplacingPairs(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i + 1 < best.size() && best.isShort(); i++) {
@@ -72,17 +64,14 @@ final class InsertionPass {
         return accepted;
     }
 
-    /** Whether the specification allows a step in this state. */
     private static boolean isAllowed(Op op, Machine machine) {
         Rejection rejection = op.guard(machine);
         return rejection == null;
     }
 
-    /** Tries each new step at each position of {@code ops}. */
     private boolean tryInsertions(BestRun best, List<Op> ops) {
         boolean accepted = false;
         List<Op> newSteps = stepsToTry(best.ops(), VALUES_FOR_INSERTION);
-        // The specification's state just before the position.
         Machine machine = Machine.boot(bounds);
         for (int position = 0; position <= ops.size() && !best.isOutOfBudget(); position++) {
             for (Op op : newSteps) {
@@ -100,8 +89,7 @@ final class InsertionPass {
     }
 
     /**
-     * Lists the steps to try. An argument that names an object, such as a process or a frame, gets each such object
-     * that {@code ops} use. Any other argument gets its {@code valuesPerArgument} simplest values.
+     * An id argument gets each id that {@code ops} use, and any other its {@code valuesPerArgument} simplest values.
      */
     private List<Op> stepsToTry(List<Op> ops, int valuesPerArgument) {
         List<Id> ids = StepEdits.idsUsedBy(ops);
@@ -114,7 +102,6 @@ final class InsertionPass {
         return steps;
     }
 
-    /** The Cartesian product of the values of an operation's arguments. Each inner list has one value per argument. */
     private List<List<@Nullable Object>> argumentCombinations(OpKind kind, List<Id> ids, int valuesPerArgument) {
         List<List<@Nullable Object>> combinations = List.of(List.of());
         for (OpKind.Arg arg : kind.args()) {

@@ -5,38 +5,19 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing run to one that is easier to read and has the same failure. Each <em>pass</em> ({@link ShrinkPass})
- * tries one kind of edit, such as removing steps. {@link BestRun} keeps an edited run if it still fails and is simpler.
- *
- * <ol>
- *   <li>Run the cheap passes until none makes progress.
- *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link RareCalls}).
- *       After any progress, go back to 1.
- *   <li>If the run is short, reorder it so that different system calls interleave as little as the failure allows.
- * </ol>
- *
- * <p>The result is deterministic. Shrinking it again changes nothing, unless the budget ran out.
+ * Shrinks a failing run to one that is easier to read and has the same failure. The result is deterministic, and
+ * shrinking it again changes nothing, unless the budget ran out.
  */
 public final class Minimiser {
     private Minimiser() {}
 
-    /**
-     * Shrinks while preserving the given failure.
-     *
-     * @param bounds the sizes of the simulated machine
-     * @param trial runs a list of steps, and tells how it fails
-     * @throws IllegalArgumentException if the operations do not produce that failure
-     */
+    /** @throws IllegalArgumentException if the operations do not produce that failure */
     public static MinimisedRun minimise(
             Bounds bounds, List<Op> ops, FailureIdentity wantedFailure, Trial trial, ShrinkBudget budget) {
         return minimise(bounds, ops, wantedFailure, trial, budget, /* maxSteps= */ Integer.MAX_VALUE);
     }
 
-    /**
-     * Shrinks while preserving the given failure.
-     *
-     * @param maxSteps the length to which the run may grow when a rare system call is replaced by munmap or exit
-     */
+    /** @param maxSteps the length to which the run may grow when a rare system call is replaced by munmap or exit */
     public static MinimisedRun minimise(
             Bounds bounds,
             List<Op> ops,
@@ -76,13 +57,11 @@ public final class Minimiser {
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.isOutOfBudget());
     }
 
-    /** Reorders the steps so that, as far as the failure allows, each call ends before the next call begins. */
     private static void separateOverlappingCalls(BestRun best, ReorderingPasses reordering, InsertionPass insertion) {
         if (!best.isShort()) {
             // The passes below are too slow for a long run.
             return;
         }
-        // From here on, a run with fewer overlapping calls counts as simpler.
         best.avoidOverlappingCalls();
         if (!best.hasOverlappingCalls()) {
             return;
@@ -95,7 +74,6 @@ public final class Minimiser {
         }
     }
 
-    /** Runs all passes; returns whether any made progress. */
     private static boolean runEach(List<ShrinkPass> passes, BestRun best) {
         boolean accepted = false;
         for (ShrinkPass pass : passes) {
@@ -104,7 +82,6 @@ public final class Minimiser {
         return accepted;
     }
 
-    /** Runs passes until one makes progress. */
     private static boolean runUntilProgress(List<ShrinkPass> passes, BestRun best) {
         return passes.stream().anyMatch(pass -> !best.isOutOfBudget() && pass.run(best));
     }

@@ -8,17 +8,13 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Shrinks a failing run by simplifying its races. A <em>race</em> is an action of another CPU in the middle of a step.
- * This pass drops the race, or moves it to an earlier moment or a lower address.
- */
+/** Drops a step's race, or moves it to an earlier moment or a lower address. */
 final class RacePass {
     /** A race is moved only to one of the step's first 16 writes or reads of a PTE. */
     private static final int MAX_MOMENTS_TRIED = 16;
 
     private RacePass() {}
 
-    /** Offers simpler forms of each race to {@code best}, and returns whether any was accepted. */
     static boolean simplifyRaces(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
@@ -34,14 +30,12 @@ final class RacePass {
         return accepted;
     }
 
-    /** The step without its race, and then with each simpler race. */
     private static List<Op> simplerRaces(Raced raced) {
         Op withoutRace = raced.alone();
         if (!(raced.race() instanceof PteRace race)) {
             // The other CPU holds a lock. In the simplest such race, the step's first trylock fails.
             return List.of(withoutRace, new Raced(withoutRace, new LockRace(/* number= */ 1)));
         }
-        // The other CPU accesses a PTE, just before the step's nth write or read of it. The race's number is that n.
         List<Op> simpler = new ArrayList<>(List.of(withoutRace));
         for (int number = 1; number <= Math.min(MAX_MOMENTS_TRIED, race.number()); number++) {
             for (int va : List.of(0, race.va().index() / 2, race.va().index())) {

@@ -24,18 +24,10 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Simplifies a failing run by replacing a rare system call with munmap or exit, even if the run gets longer. This keeps
- * a counterexample from blaming the wrong call. For example, a leak that ends in {@code MADV_FREE} looks like a bug of
- * {@code MADV_FREE}, although every program that frees memory may have that leak.
- *
- * <p>A call can take several steps: munmap and exit are followed by a zap step for each PTE that they clear. The {@link
- * Minimiser} tries this replacement when no other edit helps.
+ * Replaces a rare system call with munmap or exit, even if the run gets longer, so that the wrong call is not blamed. A
+ * leak that ends in {@code MADV_FREE} looks like its bug, although every program that frees memory may have it.
  */
 final class RareCalls {
-    /**
-     * The calls and stores of an ordinary program: see {@link #isRare}. {@code Stg} stores a tag. The
-     * {@code Bulk} operations do a whole call in a single step.
-     */
     private static final Set<Class<? extends Op>> COMMON = Set.of(
             Mmap.class,
             Munmap.class,
@@ -59,21 +51,17 @@ final class RareCalls {
         this.simplicity = simplicity;
     }
 
-    /** The number of rare calls in these steps. */
     static long countRare(List<Op> ops) {
         return ops.stream().filter(RareCalls::isRare).count();
     }
 
-    /** Whether a step is an uncommon action of a program. Pure reads and the kernel's own steps never count. */
+    /** Pure reads and the kernel's own steps never count. */
     private static boolean isRare(Op op) {
         OpKind kind = Ops.kindOf(op);
         return kind.actor() == Actor.PROGRAM && !COMMON.contains(kind.type());
     }
 
-    /**
-     * Replaces one rare call, if the failure remains, and returns whether it did. The new run may have no more calls
-     * than before, and at most {@code maxSteps} steps.
-     */
+    /** The new run may have no more calls than before, and at most {@code maxSteps} steps. */
     boolean replaceOne(BestRun best, int maxSteps) {
         best.avoidRareCalls();
         List<Op> ops = best.ops();
@@ -85,11 +73,7 @@ final class RareCalls {
         return false;
     }
 
-    /**
-     * Removes the call to which a step belongs, and tries each munmap and exit in its place. The steps of the call may
-     * be scattered, like the X in [a, X, b, X, c]. The new call N is then tried at each position from the last X back
-     * to the first: [a, b, N, c], and then [a, N, b, c].
-     */
+    /** Tries each munmap and exit N in place of the call X. [a, X, b, X, c] becomes [a, b, N, c], then [a, N, b, c]. */
     private boolean replace(BestRun best, int rareStep, int maxSteps) {
         List<Op> ops = best.ops();
         List<Id> ids = StepEdits.idsUsedBy(ops);
@@ -111,7 +95,6 @@ final class RareCalls {
         return false;
     }
 
-    /** The indices of all steps of the call to which this step belongs, in ascending order. */
     private List<Integer> stepsOfSameCall(int step, List<Op> ops) {
         // A call is identified by the index of its first step.
         List<Integer> callOfStep = simplicity.groupIntoCalls(ops).firstSteps();
@@ -128,7 +111,6 @@ final class RareCalls {
                 .toList();
     }
 
-    /** The specification's state after these steps. */
     private Machine stateAfter(List<Op> steps) {
         Machine machine = Machine.boot(bounds);
         for (Op op : steps) {
@@ -137,15 +119,8 @@ final class RareCalls {
         return machine;
     }
 
-    /** The first step of a munmap or an exit, and the process that makes this call. */
     private record UnmappingCall(Op firstStep, MmId mm) {}
 
-    /**
-     * Lists the munmaps, and then the exits, that can begin in this state. A munmap covers either one page or the whole
-     * address space.
-     *
-     * @param ids the processes and addresses to try; other ids, such as frames, are ignored
-     */
     private List<UnmappingCall> possibleMunmapsAndExits(Machine machine, List<Id> ids) {
         List<MmId> processes = idsOfType(MmId.class, ids);
         List<UnmappingCall> calls = new ArrayList<>();
@@ -172,12 +147,11 @@ final class RareCalls {
         return matching;
     }
 
-    /** Returns all steps of the call: its first step, and then the zap steps that clear its PTEs. */
     private List<Op> withZaps(UnmappingCall call, Machine before) {
         List<Op> steps = new ArrayList<>(List.of(call.firstStep()));
         Machine machine = call.firstStep().apply(before).machine();
         Op zap = new Zap(call.mm());
-        // Zap until the specification allows no more. The count only rules out an endless loop.
+        // The count only rules out an endless loop.
         for (int zaps = 0; zaps <= bounds.vas() && isAllowed(zap, machine); zaps++) {
             steps.add(zap);
             machine = zap.apply(machine).machine();

@@ -4,18 +4,12 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Shrinks a failing run by removing steps. Each method offers shorter runs to {@link BestRun}, which accepts a run if
- * it has the same failure, and each returns whether any run was accepted. An accepted run becomes the best run at once,
- * so {@code best.size()} can fall in the middle of a loop. The slow methods handle only short runs.
- */
+/** Shrinks by removing steps. An accepted run is adopted at once, so {@code best.size()} can fall within a loop. */
 final class RemovalPasses {
-    /** The most steps that a run may have if all triples of its steps are to be tried. */
     private static final int MAX_LENGTH_FOR_TRIPLES = 14;
 
     private RemovalPasses() {}
 
-    /** Tries to remove each half, then each quarter, and so on down to single steps, always from the end backwards. */
     static boolean removeChunks(BestRun best) {
         boolean accepted = false;
         for (int chunk = Math.max(1, best.size() / 2); chunk >= 1; chunk /= 2) {
@@ -40,10 +34,7 @@ final class RemovalPasses {
         return accepted;
     }
 
-    /**
-     * Tries to remove each pair and each triple of steps. A system call can take several steps that are not adjacent,
-     * and they can only be removed together.
-     */
+    /** The steps of a system call need not be adjacent, and can only be removed together. */
     static boolean removePairsAndTriples(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
@@ -63,7 +54,6 @@ final class RemovalPasses {
         return rest;
     }
 
-    /** Removes the steps at these indices, and ignores an index past the end. */
     private static List<Op> without(List<Op> ops, List<Integer> descendingIndices) {
         List<Op> rest = new ArrayList<>(ops);
         for (int index : descendingIndices) {

@@ -17,20 +17,13 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Simplifies a failing run by renumbering its <em>ids</em>: processes, addresses, frames, slots, file offsets and swap
- * devices. Renumbering can make the failure disappear: for example, only process A exists at boot, and ranges must stay
- * contiguous. So each renumbered run is offered to {@link BestRun}, which accepts it only if it is simpler and has the
- * same failure. The methods return whether any run was accepted.
- *
- * <p>To <em>merge</em> p3 into p0 is to write p0 wherever the run has p3.
+ * Renumbers ids. That can lose the failure: only process A exists at boot, and ranges must stay contiguous. To merge p3
+ * into p0 is to write p0 wherever the run has p3.
  */
 final class RenumberingPasses {
     private RenumberingPasses() {}
 
-    /**
-     * Numbers the ids from 0 in the order of their first use: frames p7, p2, p7 become p0, p1, p0. Tries all types of
-     * id together, and then each type separately.
-     */
+    /** Frames p7, p2, p7 become p0, p1, p0. Tries all types of id together, and then each alone. */
     static boolean renumberByFirstUse(BestRun best) {
         List<Class<? extends Id>> types =
                 List.of(MmId.class, Va.class, Pfn.class, SlotId.class, Offset.class, SwapDeviceId.class);
@@ -44,7 +37,6 @@ final class RenumberingPasses {
     private static List<Op> numberedByFirstUse(List<Op> ops, Set<Class<? extends Id>> types) {
         Map<Id, Id> newIds = new HashMap<>();
         Map<Class<?>, Integer> nextIndexByType = new HashMap<>();
-        // idsUsedBy() lists each id once, in the order of first use.
         for (Id id : StepEdits.idsUsedBy(ops)) {
             if (types.contains(id.getClass())) {
                 int index = nextIndexByType.getOrDefault(id.getClass(), 0);
@@ -61,7 +53,6 @@ final class RenumberingPasses {
         return old instanceof Id id ? newIds.getOrDefault(id, id) : old;
     }
 
-    /** The id of the same type with this number. */
     static Id withIndex(Id id, int index) {
         return switch (id) {
             case MmId _ -> MmId.of(index);
@@ -73,7 +64,6 @@ final class RenumberingPasses {
         };
     }
 
-    /** Merges or exchanges two ids throughout the run. */
     static boolean mergeOrExchangeIds(BestRun best) {
         boolean accepted = false;
         for (Id from : StepEdits.idsUsedBy(best.ops())) {
@@ -90,9 +80,7 @@ final class RenumberingPasses {
         return accepted;
     }
 
-    /**
-     * Merges or exchanges two ids in only a range of steps. For example, it may not matter which process runs a step.
-     */
+    /** Within a range of steps: it may not matter which process runs a step. */
     static boolean mergeOrExchangeIdsInRanges(BestRun best) {
         boolean accepted = false;
         for (int start = 0; start < best.size() && best.isShort(); start++) {
@@ -116,7 +104,6 @@ final class RenumberingPasses {
         return accepted;
     }
 
-    /** Offers the best run with the change applied to its steps from {@code start} up to {@code end}. */
     private static boolean offerWithRangeChanged(BestRun best, int start, int end, UnaryOperator<List<Op>> change) {
         if (end > best.size() || best.isOutOfBudget()) {
             return false;
@@ -127,10 +114,7 @@ final class RenumberingPasses {
         return best.offer(ops);
     }
 
-    /**
-     * Returns the ids that may replace this id. If p0 and p3 are in use, the result for p5 is p0, p1, p3: the lower
-     * ids that are in use, and the first that is not. Other unused ids usually give equivalent runs.
-     */
+    /** The lower ids in use, and the first unused one. Other unused ids usually give equivalent runs. */
     private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();
         boolean hasAddedUnusedId = false;

@@ -6,12 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Simplifies a failing run by reordering its steps. The aims are to bring independent steps into one standard order
- * ({@link SimplicityRanking#sortKey}), and to keep together the steps that make up one system call.
- *
- * <p>Each method offers reordered runs to {@link BestRun}, which accepts a run if it is simpler and has the same
- * failure. The methods return whether any run was accepted. An accepted run becomes the best run at once and may be
- * shorter, so the loops keep checking {@code best.size()}.
+ * Brings independent steps into a standard order, and keeps the steps of a call together. An accepted run is adopted at
+ * once and may be shorter, so the loops keep checking {@code best.size()}.
  */
 final class ReorderingPasses {
     private final SimplicityRanking simplicity;
@@ -20,7 +16,6 @@ final class ReorderingPasses {
         this.simplicity = simplicity;
     }
 
-    /** Moves a step ahead of an earlier step that has a higher sort key. In a long run, only swaps neighbours. */
     boolean sortSteps(BestRun best) {
         boolean accepted = false;
         for (int to = 0; to < best.size(); to++) {
@@ -38,7 +33,7 @@ final class ReorderingPasses {
         return accepted;
     }
 
-    /** Tries each step at each other position, which may make other steps redundant. Only for short runs. */
+    /** A move may make other steps redundant. */
     static boolean moveSingleSteps(BestRun best) {
         boolean accepted = false;
         for (int from = 0; from < best.size() && best.isShort(); from++) {
@@ -51,10 +46,7 @@ final class ReorderingPasses {
         return accepted;
     }
 
-    /**
-     * Moves the adjacent steps of one call as a block. This can separate two interleaved calls where moving single
-     * steps cannot.
-     */
+    /** This can separate two interleaved calls where moving single steps cannot. */
     boolean moveWholeCalls(BestRun best) {
         List<Op> ops = best.ops();
         StepGroups calls = simplicity.groupIntoCalls(ops);
@@ -77,7 +69,6 @@ final class ReorderingPasses {
         return false;
     }
 
-    /** Tries the steps from {@code start} to just before {@code end} at each position, until a run is accepted. */
     private static boolean moveBlockAnywhere(BestRun best, int start, int end) {
         List<Op> ops = best.ops();
         for (int to = 0; to <= ops.size() - (end - start); to++) {

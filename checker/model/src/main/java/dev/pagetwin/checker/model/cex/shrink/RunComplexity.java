@@ -13,18 +13,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Measures how hard a run is to read, so that shrinking can choose the simpler of two failing runs. The components are
- * compared in their order, and the smaller value is the simpler run. Every edit that {@link BestRun#offer} accepts
- * lowers the complexity, so shrinking terminates.
+ * How hard a run is to read. The components are compared in order. Every edit that {@link BestRun#offer} accepts lowers
+ * it, so shrinking terminates.
  *
- * @param length the number of steps
- * @param distinctIds the number of distinct <em>ids</em>: arguments that name a process, address, frame and so on. It
- *     does not matter here whether a frame is p0 or p7
- * @param argumentWeight the sum of the ranks of the arguments that are not ids. {@link SimplicityRanking} gives rank 0
- *     to the simplest value. An optional id that is null adds 1, and a race adds {@link #weightOfRace}
- * @param overlaps how much the steps of different system calls interleave; always 0 if the caller does not count that
- * @param sortKeys the {@link SimplicityRanking#sortKey sort keys} of all steps, concatenated. They break ties, in
- *     favour of a standard order of steps and of low ids
+ * @param argumentWeight the sum of the ranks of the arguments other than ids, plus 1 for a null id, plus races
+ * @param overlaps how much the calls interleave; 0 if the caller does not count that
+ * @param sortKeys break ties, in favour of a standard order of steps and of low ids
  */
 record RunComplexity(int length, int distinctIds, long argumentWeight, int overlaps, List<Integer> sortKeys)
         implements Comparable<RunComplexity> {
@@ -56,10 +50,7 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
         return new RunComplexity(ops.size(), ids.size(), weight, overlaps, sortKeys);
     }
 
-    /**
-     * The weight of a step's <em>race</em>, which is what another CPU does during the step; 0 if there is none. The
-     * earlier the race and the lower its address, the lower the weight.
-     */
+    /** 0 without a race. The earlier the race and the lower its address, the lower the weight. */
     private static long weightOfRace(Op op) {
         if (!(op instanceof Raced raced)) {
             return 0;
@@ -69,7 +60,6 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
             return race.number();
         }
         if (raced.race() instanceof PteRace race) {
-            // The race comes before the step's nth write or nth read of the PTE, where n is race.number().
             // The moments are ordered: write 1, read 1, write 2, read 2, and so on.
             long moment = 2L * race.number() + (race.beforeWrite() ? 0 : 1);
             return moment + race.va().index();
@@ -82,7 +72,6 @@ record RunComplexity(int length, int distinctIds, long argumentWeight, int overl
         return SMALLER_FIRST.compare(this, other);
     }
 
-    /** Lexicographic comparison. */
     static int compareLexicographically(List<Integer> a, List<Integer> b) {
         for (int i = 0; i < Math.min(a.size(), b.size()); i++) {
             int c = Integer.compare(a.get(i), b.get(i));

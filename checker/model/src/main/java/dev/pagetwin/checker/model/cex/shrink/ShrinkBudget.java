@@ -2,17 +2,11 @@ package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.checker.common.stop.Stop;
 
-/**
- * The work limit for shrinking. Counted in trials rather than time, so results are the same on every host.
- *
- * @param trials the maximum number of runs, at least 1
- * @param stop cancels shrinking, which then returns its best result so far
- */
+/** Counted in trials rather than time, so results are the same on every host. {@code stop} keeps the best so far. */
 public record ShrinkBudget(long trials, Stop stop) {
     /** Enough for runs of a few hundred steps. */
     public static final ShrinkBudget DEFAULT = new ShrinkBudget(100_000);
 
-    /** A budget without cancellation. */
     public ShrinkBudget(long trials) {
         this(trials, Stop.NEVER);
     }
@@ -24,7 +18,6 @@ public record ShrinkBudget(long trials, Stop stop) {
         }
     }
 
-    /** A copy with this cancellation signal. */
     public ShrinkBudget withStop(Stop earlier) {
         return new ShrinkBudget(trials, earlier);
     }

@@ -21,27 +21,16 @@ import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Tells the shrinker what counts as simple: which values of an argument, which order of steps, and how the steps form
- * system calls, which should not overlap.
- *
- * <p>The <em>rank</em> of a value is its position among the argument's values, and rank 0 is the simplest. For example,
- * {@code tag=0} has rank 0, and {@code tag=3} has rank 3.
- */
+/** Says which values and which order of steps count as simple. A value of rank 0 is the simplest. */
 final class SimplicityRanking {
-    /**
-     * Examples read best on tagged, writable memory. So {@code mte=yes} and {@code prot=rw} count as simplest, although
-     * they come last among the values of their arguments.
-     */
+    /** Examples read best on tagged, writable memory: {@code mte=yes} and {@code prot=rw}. */
     private static final Set<String> LAST_VALUE_IS_SIMPLEST = Set.of("mte", "prot");
 
-    /** The argument that makes allocations fail while a step saves tags. */
     private static final String FAILING_ALLOCATIONS = "tagalloc";
 
-    /** The argument that names the process of a step. */
     private static final String PROCESS = "mm";
 
-    /** Operations that begin a call of several steps. For example, munmap is followed by a step for each PTE. */
+    /** Operations that begin a call of several steps. */
     private static final Set<Class<? extends Op>> CALL_BEGINNINGS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
@@ -52,7 +41,6 @@ final class SimplicityRanking {
         this.bounds = bounds;
     }
 
-    /** All values that the argument can have on this machine, simplest first. */
     List<@Nullable Object> valuesSimplestFirst(OpKind.Arg arg) {
         return valuesByArgument.computeIfAbsent(arg, this::listValues);
     }
@@ -68,10 +56,7 @@ final class SimplicityRanking {
         return values;
     }
 
-    /**
-     * The specification lists only two values: no allocation fails, and {@code failsFrom(1)}, where all of them fail. A
-     * run may also let only the nth allocation fail, or all from the nth on. This adds those values.
-     */
+    /** The specification lists only "none fails" and "all fail", but a run may also fail at or from the nth. */
     private static void addFailuresOfNthAllocation(List<@Nullable Object> values) {
         values.add(Op.Alloc.failsAt(1));
         for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
@@ -80,7 +65,6 @@ final class SimplicityRanking {
         }
     }
 
-    /** The rank of the value that a step has for this argument. */
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         List<@Nullable Object> valuesByRank = valuesSimplestFirst(arg);
@@ -96,20 +80,14 @@ final class SimplicityRanking {
         throw new IllegalArgumentException(op + " is not within the bounds");
     }
 
-    /** Whether the argument names a numbered object, such as a process or a page frame. */
     static boolean isId(OpKind.Arg arg) {
         return Id.class.isAssignableFrom(arg.type());
     }
 
-    /** Groups the steps of a run into the calls that they belong to, and measures how much those calls overlap. */
     StepGroups groupIntoCalls(List<Op> ops) {
         return StepGroups.groupByCall(bounds, ops);
     }
 
-    /**
-     * The key by which independent steps are sorted: first by process, then by the kind of operation, and then by the
-     * rank of each argument.
-     */
     List<Integer> sortKey(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
@@ -131,11 +109,7 @@ final class SimplicityRanking {
         return Integer.MAX_VALUE;
     }
 
-    /**
-     * The beginning of a call sorts after all other kinds of operation. Take a store that is independent of a munmap
-     * of the same process. The order should be "store, munmap, zap", and not "munmap, store, zap", which splits the
-     * call.
-     */
+    /** A call's beginning sorts last: "store, munmap, zap", since "munmap, store, zap" splits the call. */
     private static int positionOfKind(OpKind kind) {
         int position = Ops.KINDS.indexOf(kind);
         return CALL_BEGINNINGS.contains(kind.type()) ? Ops.KINDS.size() + position : position;

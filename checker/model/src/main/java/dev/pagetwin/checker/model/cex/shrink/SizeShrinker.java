@@ -13,23 +13,11 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Shrinks a failing run that is long, or needs a large simulated machine. The {@link Minimiser} edits single steps, and
- * is too slow for such a run. So the caller goes through two stages:
- *
- * <ol>
- *   <li>{@link #shrinkMachine} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all
- *       steps on one address, and {@link MachineShrinker} makes the machine smaller.
- *   <li>{@link #minimiseSteps} hands the rest to the minimiser.
- * </ol>
- *
- * <p>{@link BestSizedRun} keeps an edited run only if it still has the same failure, and {@link ShrinkWorkBudget}
- * limits the effort.
+ * Shrinks a failing run that is too long or too large for the {@link Minimiser}. Call {@link #shrinkMachine}, which
+ * makes large cuts, and then {@link #minimiseSteps}.
  */
 public final class SizeShrinker {
-    /**
-     * In a run with more steps than this, changing single steps and arguments takes minutes and makes the run no easier
-     * to read.
-     */
+    /** In a longer run, editing single steps takes minutes and makes it no easier to read. */
     public static final int LONG_RUN = 150;
 
     // A machine needs no shrinking if it is within both of these limits.
@@ -37,27 +25,21 @@ public final class SizeShrinker {
     /** The limit on the sum of PTEs, frames, swap slots and shmem pages. */
     private static final int TINY_ENTRIES = 32;
 
-    /** The limit on tags per page (granules). */
     static final int TINY_GRANULES = 4;
 
-    /** The implementation under test. */
     private final Design design;
 
-    /** What is compared with the specification after each step. */
     private final Compare compare;
 
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
 
-    /** Signals that shrinking has been cancelled. */
     private final Stop stop;
 
     private final ShrinkWorkBudget budget;
 
-    /** The smallest failing run so far. Its {@code offer} adopts an edited run, if that has the same failure. */
     private final BestSizedRun best;
 
-    /** @param allowed the operations that the result may use */
     public SizeShrinker(
             SizedRun failing,
             Design design,
@@ -74,15 +56,11 @@ public final class SizeShrinker {
         this.stop = stop;
     }
 
-    /** Whether a run is large or long enough to need {@link #shrinkMachine}. */
     public static boolean appliesTo(Bounds bounds, int steps) {
         return steps > LONG_RUN || ModelSize.stateEntries(bounds) > TINY_ENTRIES || bounds.granules() > TINY_GRANULES;
     }
 
-    /**
-     * Returns the smallest run that was found, which has the same failure at its last step. To save time, the states of
-     * the two models are compared only in the last few steps. So a full replay may find the failure at an earlier step.
-     */
+    /** To save time, states are compared only in the last few steps. So a full replay may fail at an earlier step. */
     public SizedRun shrinkMachine() {
         tryWithoutRaces();
         trySynchronousSwapDevice();
@@ -105,14 +83,12 @@ public final class SizeShrinker {
         }
     }
 
-    /** A <em>race</em> is an action of another CPU in the middle of a step. The failure may need none of them. */
     private void tryWithoutRaces() {
         best.offer(best.run().withRaceOnlyInLastStep());
         List<Op> withoutRaces = best.ops().stream().map(Raced::withoutRace).toList();
         best.offer(new SizedRun(best.bounds(), withoutRaces));
     }
 
-    /** Tries each kind of cut once, and returns whether the run has shrunk. */
     private boolean shrinkStepsThenMachine(boolean renewsBudgetInBetween) {
         long adoptionsBefore = best.adoptions();
         StepGroupRemover stepRemover = new StepGroupRemover(best, budget);
@@ -129,8 +105,7 @@ public final class SizeShrinker {
     }
 
     /**
-     * Runs the {@link Minimiser} on the best run so far, with a fresh budget. A run that is still longer than
-     * {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
+     * A run still longer than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
      * @throws Unsupported if the failure of a user's class does not repeat. Other designs throw {@code NotRepeated}
      */
@@ -146,12 +121,11 @@ public final class SizeShrinker {
             return Minimiser.minimise(
                     bounds, best.ops(), wantedFailure, ops -> runForMinimiser(bounds, ops), minimiserBudget);
         } catch (NoFailureToShrink _) {
-            // These steps have failed before, and now they do not. The design knows how to report that.
+            // These steps have failed before, and now they do not.
             throw design.exceptionForUnrepeatedFailure();
         }
     }
 
-    /** Runs a list of steps that the minimiser proposes, without those that are not {@link #allowed}. */
     private Run runForMinimiser(Bounds bounds, List<Op> ops) {
         int uncomparedSteps = 0;
         budget.charge(bounds, ops.size(), uncomparedSteps);

@@ -12,23 +12,14 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
-/**
- * The steps of a run together with its <em>bounds</em>, the sizes of its simulated machine. The methods are edits that
- * {@link SizeShrinker} tries on a failing run. An edit only proposes a run: the caller checks whether it still fails.
- *
- * <p>An <em>id</em> is an argument that names an object, such as a process, address, frame or slot. The object's number
- * is the id's <em>index</em>.
- */
+/** Steps and their bounds. An edit only proposes a run: the caller checks whether it still fails. */
 public record SizedRun(Bounds bounds, List<Op> ops) {
-    /** Removes the <em>races</em> (actions of another CPU in the middle of a step) from all steps but the last. */
     SizedRun withRaceOnlyInLastStep() {
         List<Op> withoutRaces = ops.stream().map(Raced::withoutRace).toList();
         int last = ops.size() - 1;
-        // Put the original last step back.
         return new SizedRun(bounds, StepEdits.with(withoutRaces, last, ops.get(last)));
     }
 
-    /** The run on a synchronous swap device, where a swap-out takes two steps fewer. */
     SizedRun onSynchronousDevice() {
         Profile old = bounds.profile();
         Profile synchronous =
@@ -36,17 +27,14 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return new SizedRun(bounds.withProfile(synchronous), ops);
     }
 
-    /** The run without large folios. Every address moves to the first page of its folio. */
+    /** Every address moves to the first page of its folio. */
     SizedRun withFoliosAsPages() {
         int pagesPerFolio = 1 << bounds.order();
         SizedRun aligned = renumbered(Va.class, index -> roundDown(index, pagesPerFolio));
         return StepFitter.fit(aligned, bounds.withOrder(0));
     }
 
-    /**
-     * Renumbers the ids of one type to close the gaps between them. The ids move in aligned groups of
-     * {@code groupSize}, which keeps folios together. With groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
-     */
+    /** Aligned groups keep folios together. With groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3. */
     SizedRun withIdsCompacted(Class<? extends Id> type, int groupSize) {
         int[] usedGroups = indices(type)
                 .map(index -> index / groupSize)
@@ -54,16 +42,12 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 .sorted()
                 .toArray();
         return renumbered(type, index -> {
-            // A group's new number is its position among the groups in use.
             int newGroup = Arrays.binarySearch(usedGroups, index / groupSize);
             return newGroup * groupSize + index % groupSize;
         });
     }
 
-    /**
-     * Moves all ids of one type down by the same multiple of {@code groupSize}, which keeps their distances and their
-     * alignment. With groups of 2, the addresses 5 and 11 become 1 and 7.
-     */
+    /** Keeps distances and alignment. With groups of 2, the addresses 5 and 11 become 1 and 7. */
     SizedRun withIdsShiftedDown(Class<? extends Id> type, int groupSize) {
         int distance = roundDown(indices(type).min().orElse(0), groupSize);
         return renumbered(type, index -> index - distance);
@@ -77,7 +61,6 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return StepEdits.idsUsedBy(ops).stream().filter(type::isInstance).mapToInt(Id::index);
     }
 
-    /** The run with a new index for each id of one type. */
     private SizedRun renumbered(Class<? extends Id> type, IntUnaryOperator newIndex) {
         List<Op> renumbered = new ArrayList<>();
         for (Op op : ops) {

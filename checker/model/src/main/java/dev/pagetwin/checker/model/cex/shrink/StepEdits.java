@@ -14,24 +14,17 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Helpers with which shrinking edits a step (an {@link Op}) or a list of steps. They never modify their input. An
- * <em>id</em> is an argument that names an object: a process, address, frame, slot, file offset or swap device.
- *
- * <p>A {@link Raced} step wraps a plain step, {@code alone()}, and adds a <em>race</em>: something that another CPU
- * does in the middle of the step. If the race is an access to a PTE, its process and address count as arguments too.
- */
+/** Edits steps without modifying the input. The process and address of a PTE race count as arguments too. */
 final class StepEdits {
     private StepEdits() {}
 
-    /** Returns the step with the value of each argument replaced by {@code change(argument, old value)}. */
     static Op mapArguments(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
         if (op instanceof Raced raced) {
             if (!(raced.race() instanceof PteRace race)) {
                 return new Raced(mapArguments(raced.alone(), change), raced.race());
             }
-            // "change" needs an OpKind.Arg, and a race has none. So put the race's process and address into a
-            // temporary Load step, which has just these two arguments, and map that step.
+            // "change" needs an OpKind.Arg, and a race has none. So map a temporary Load, which has these two
+            // arguments.
             Load mapped = (Load) mapArguments(new Load(race.mm(), race.va()), change);
             return new Raced(
                     mapArguments(raced.alone(), change),
@@ -49,26 +42,22 @@ final class StepEdits {
         return isUnchanged ? op : kind.make(values);
     }
 
-    /** The step with the value of one argument replaced. */
     static Op with(Op op, OpKind.Arg target, @Nullable Object value) {
         return mapArguments(op, (arg, old) -> arg == target ? value : old);
     }
 
-    /** The list with the step at this index replaced. */
     static List<Op> with(List<Op> ops, int index, Op op) {
         List<Op> copy = new ArrayList<>(ops);
         copy.set(index, op);
         return copy;
     }
 
-    /** Replaces one id with another throughout the list. */
     static List<Op> withIdReplaced(List<Op> ops, Id from, Id to) {
         return ops.stream()
                 .map(op -> mapArguments(op, (_, old) -> from.equals(old) ? to : old))
                 .toList();
     }
 
-    /** The list with two ids exchanged. */
     static List<Op> withIdsExchanged(List<Op> ops, Id first, Id second) {
         return ops.stream()
                 .map(op -> mapArguments(op, (_, old) -> {

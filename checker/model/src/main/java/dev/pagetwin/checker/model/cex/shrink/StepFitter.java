@@ -17,18 +17,11 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Moves the steps of a run to a smaller simulated machine. A value that no longer fits becomes the highest value that
- * fits: on a machine with 4 swap slots, slot 9 becomes slot 3. The caller checks whether the run still fails.
- *
- * <p>The {@link Bounds} of a machine are its sizes. The <em>domain</em> of an argument is the list of its legal values
- * on a machine, with null last if the argument may be null.
- */
+/** Moves steps to a smaller machine. A value that no longer fits becomes the highest that does. */
 final class StepFitter {
     private final Bounds oldBounds;
     private final Bounds newBounds;
 
-    /** The cache of {@link #newDomain}. */
     private final Map<OpKind.Arg, List<@Nullable Object>> newDomains = new HashMap<>();
 
     private StepFitter(Bounds oldBounds, Bounds newBounds) {
@@ -36,7 +29,7 @@ final class StepFitter {
         this.newBounds = newBounds;
     }
 
-    /** Returns the run on the new machine. A step is dropped if one of its arguments has no legal value there. */
+    /** A step is dropped if one of its arguments has no legal value there. */
     static SizedRun fit(SizedRun run, Bounds newBounds) {
         return new SizedRun(newBounds, new StepFitter(run.bounds(), newBounds).fitSteps(run.ops()));
     }
@@ -53,7 +46,6 @@ final class StepFitter {
         return fitted;
     }
 
-    /** On a machine without large folios, a large-folio fault becomes a write fault on the folio's first page. */
     private Op withoutImpossibleLargeFault(Op op) {
         boolean hasLargeFolios = newBounds.order() != 0;
         if (op instanceof Large.Fault fault && !hasLargeFolios) {
@@ -74,7 +66,6 @@ final class StepFitter {
         return newDomains.computeIfAbsent(arg, key -> key.domain(newBounds));
     }
 
-    /** Returns the value if it is legal on the new machine, and otherwise the highest legal value. */
     private @Nullable Object clamp(OpKind.Arg arg, @Nullable Object value) {
         List<@Nullable Object> domain = newDomain(arg);
         int highestIndex = countNonNullValues(arg) - 1;
@@ -88,11 +79,7 @@ final class StepFitter {
         return fits ? value : domain.get(highestIndex);
     }
 
-    /**
-     * A <em>tag page</em> is a frame that holds the tags of other pages, and it must remain one. If the tag pages
-     * started at frame 32 and now start at frame 8, frame 33 becomes frame 9. Any other value is returned as it is.
-     * Nothing is adjusted unless both machines have exactly one region with tag pages.
-     */
+    /** A frame that holds tags must remain one: if those frames move from 32 to 8, frame 33 becomes 9. */
     private @Nullable Object relocatedIfTagPage(@Nullable Object value) {
         if (oldBounds.regions().size() != 1 || newBounds.regions().size() != 1) {
             return value;

@@ -20,30 +20,22 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
-/**
- * Ways to divide the steps of a failing run into groups that belong together, so that {@link SizeShrinker} can try to
- * drop many steps at once. Each method returns an array with the group of each step. For example, [0, 1, 2, 1] puts the
- * second and the fourth step into the same group.
- */
+/** Ways to group a run's steps, so that many can be dropped at once. Each returns the group of each step. */
 final class StepGroupings {
     /** In {@link #byAddress} and {@link #byPage}, the group of the steps that create VMAs and processes. */
     private static final int SETUP_GROUP = 0;
 
     private StepGroupings() {}
 
-    /** The number of groups in the result of one of the other methods. */
     static int countGroups(int[] groupOfStep) {
         return Arrays.stream(groupOfStep).max().orElse(0) + 1;
     }
 
-    /** One group for each step. */
     static int[] byStep(SizedRun run) {
         return IntStream.range(0, run.ops().size()).toArray();
     }
 
-    /**
-     * One group for each address, numbered from 1 by first use. A step without an address goes with the step before it.
-     */
+    /** Numbered from 1 by first use. A step without an address goes with the step before it. */
     static int[] byAddress(SizedRun run) {
         Map<Va, Integer> groupOfAddress = new HashMap<>();
         int[] groupOfStep = new int[run.ops().size()];
@@ -65,10 +57,7 @@ final class StepGroupings {
         return groupOfStep;
     }
 
-    /**
-     * Like {@link #byAddress}, but each fault that allocates a page begins a new group for its address. In a long run,
-     * one address holds many pages, one after the other.
-     */
+    /** Each allocating fault begins a new group, since in a long run one address holds many pages in turn. */
     static int[] byPage(SizedRun run) {
         int[] addressGroupOfStep = byAddress(run);
         Map<Integer, Integer> currentPageGroupByAddressGroup = new HashMap<>();
@@ -96,10 +85,7 @@ final class StepGroupings {
         return op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
     }
 
-    /**
-     * Ends a group whenever all pages and swap slots have become free. Some long runs consist of rounds that each end
-     * in this way.
-     */
+    /** Ends a group whenever all pages and swap slots have become free, as the rounds of some long runs do. */
     static int[] byRound(SizedRun run) {
         return splitWhere(run, (before, after) -> holdsPages(before) && !holdsPages(after));
     }
@@ -108,21 +94,16 @@ final class StepGroupings {
         return !machine.folios().isEmpty() || machine.slots().any(slot -> slot.state() != SlotState.FREE);
     }
 
-    /** Ends a group whenever no call is in progress. Dropping only a part of a call would leave a lock held. */
+    /** Dropping only a part of a call would leave a lock held. */
     static int[] byCall(SizedRun run) {
         return splitWhere(run, (_, after) -> !hasCallInProgress(after));
     }
 
     private static boolean hasCallInProgress(Machine machine) {
         boolean isInSystemCall = machine.mms().any(mm -> mm.call() != null);
-        // A folio is busy while it is locked or under writeback.
         return isInSystemCall || machine.folios().any(Finishing::isBusy);
     }
 
-    /**
-     * Divides the run into groups of consecutive steps. A step is the last of its group if {@code endsGroup} holds for
-     * the states before and after that step.
-     */
     private static int[] splitWhere(SizedRun run, BiPredicate<Machine, Machine> endsGroup) {
         int[] groupOfStep = new int[run.ops().size()];
         Machine machine = Machine.boot(run.bounds());
@@ -138,7 +119,6 @@ final class StepGroupings {
         return groupOfStep;
     }
 
-    /** One group for each kind of operation. */
     static int[] byKind(SizedRun run) {
         List<OpKind> kinds =
                 run.ops().stream().map(op -> Ops.kindOf(op)).distinct().toList();

@@ -12,22 +12,11 @@ import java.util.List;
 import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
-/**
- * One more way to group the steps of a failing run, like those in {@link StepGroupings}: by the tags that their
- * addresses get. A long run often tags many addresses alike, so the shrinker can try to drop all of those at once.
- */
+/** Groups steps by the tags that their addresses get, since a long run often tags many addresses alike. */
 final class TagPatternGrouping {
     private TagPatternGrouping() {}
 
-    /**
-     * Returns the group of each step. Addresses that get the same tags share a group. The groups are numbered from 0:
-     *
-     * <ol>
-     *   <li>the addresses that get no tags;
-     *   <li>a group for each pattern of tags that several addresses share, the commonest first;
-     *   <li>one last group for all the remaining addresses.
-     * </ol>
-     */
+    /** The groups, from 0: the untagged addresses, each shared pattern with the commonest first, and the rest. */
     static int[] byTags(SizedRun run) {
         int[] addressOfStep = StepGroupings.byAddress(run);
         List<TagPattern> patternOfAddress = tagPatterns(run, addressOfStep);
@@ -41,17 +30,13 @@ final class TagPatternGrouping {
         return groupOfStep;
     }
 
-    /**
-     * The steps that store tags at one address. In these steps the address is replaced by 0, so that two addresses that
-     * get the same tags have equal patterns.
-     */
+    /** The tag stores at one address, with the address replaced by 0, so that equal tags give equal patterns. */
     private record TagPattern(List<Op> stores) {
         boolean isEmpty() {
             return stores.isEmpty();
         }
     }
 
-    /** The pattern of each group of {@link StepGroupings#byAddress}. */
     private static List<TagPattern> tagPatterns(SizedRun run, int[] addressOfStep) {
         int addresses = StepGroupings.countGroups(addressOfStep);
         List<TagPattern> patterns = new ArrayList<>();
@@ -68,7 +53,6 @@ final class TagPatternGrouping {
         return patterns;
     }
 
-    /** Lists the empty pattern, if it occurs, and then the patterns that several addresses share, commonest first. */
     private static List<TagPattern> sharedPatternsInGroupOrder(List<TagPattern> patternOfAddress) {
         Bag<TagPattern> counts = Bags.mutable.withAll(patternOfAddress);
         Comparator<TagPattern> emptyThenCommonest = Comparator.comparingInt(

@@ -61,7 +61,6 @@ public final class WrongResultShrinker {
         work = new ShrinkWorkBudget(design);
     }
 
-    /** Returns the shortest run found whose last step is also not as {@code claimed}. */
     public static Run shrink(Bounds bounds, Design design, Compare compare, Run run, Result claimed, Stop stop) {
         WrongResultShrinker shrinker = new WrongResultShrinker(bounds, design, compare, run, claimed);
         ShrinkBudget budget = ShrinkBudget.DEFAULT.withStop(() -> stop.shouldStop() || !shrinker.work.hasWorkLeft());

@@ -17,22 +17,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * A correct sample design for pagetwin's own test suite, written as a user would write it. It saves the tags of each
- * swap slot in a kernel buffer, and has a tag lock of its own. Its purpose is to call the kernel functions (the methods
- * of {@code env()}, called <em>services</em>) that pagetwin's reference implementation does not use.
- *
- * <p>{@code @Symmetric} declares that the design treats all processes, frames and slots alike.
- */
+/** Saves each slot's tags in a kernel buffer, in order to call the services that the reference does not use. */
 @Symmetric
 public final class BufferHooks extends Mte {
     /** The saved tags, by swap slot. Each byte holds two tags. */
     private final Map<Integer, byte[]> buffers = new HashMap<>();
 
-    /**
-     * The design's own tag lock: the frames whose tags {@link #clearTags} is clearing. The lock is only for show: the
-     * design sets and clears it, but never waits for it.
-     */
+    /** The design's own tag lock. It is only for show: nothing waits for it. */
     private final BitSet locked = new BitSet();
 
     /** Leaves the tags of a new page to {@link #setPte}. */
@@ -40,10 +31,8 @@ public final class BufferHooks extends Mte {
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {}
 
     /**
-     * Initialises the tags when a PTE first makes them accessible.
-     *
-     * <p>The body is the same as in {@link Mte}, whose method has a {@code Guarantee} annotation that lets the
-     * kernel's optimised loops skip the call. This override lacks it, and so tests those loops with every call made.
+     * Lacks the {@code Guarantee} of {@link Mte}'s method, and so tests the kernel's optimised loops with every call
+     * made.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {
@@ -62,7 +51,6 @@ public final class BufferHooks extends Mte {
         locked.clear(pfn);
     }
 
-    /** Saves the page's tags, if it has any. Returns false if the buffer cannot be allocated. */
     @Override
     public boolean prepareToSwap(int pfn, int slot) {
         if (!env().tagged(pfn)) {
@@ -72,7 +60,6 @@ public final class BufferHooks extends Mte {
         byte[] buffer = env().allocateTagStorage();
         if (buffer != null) {
             env().readTags(pfn, buffer);
-            // Free the slot's old buffer, if it has one.
             swapInvalidatePage(slot);
             buffers.put(slot, buffer);
         }
@@ -81,7 +68,6 @@ public final class BufferHooks extends Mte {
 
     @Override
     public void swapRestore(int slot, int pfn) {
-        // Tell the kernel that the design takes a lock of its own here.
         env().ownLockTaken();
         byte[] buffer = buffers.get(slot);
         if (buffer != null && !env().tagged(pfn)) {
@@ -102,7 +88,6 @@ public final class BufferHooks extends Mte {
     @Override
     public void swapInvalidateArea(int type) {}
 
-    /** Tells the checker which tags a swap-in would restore, one per byte. Returns false if no tags are saved. */
     @Override
     public boolean expectedTags(int mm, int va, int slot, byte[] out) {
         byte[] buffer = buffers.get(slot);
@@ -112,10 +97,6 @@ public final class BufferHooks extends Mte {
         return buffer != null;
     }
 
-    /**
-     * An invariant: for the last page of each folio, the services report the same head, size and flags as the
-     * specification has.
-     */
     @Always
     boolean servicesDescribeEachPage(Machine spec) {
         for (Pfn head : spec.folios().keys()) {
@@ -142,7 +123,6 @@ public final class BufferHooks extends Mte {
             case WRITEBACK -> folio.writeback();
             case SWAPBACKED -> !folio.lazyFree();
             case SWAPCACHE -> folio.cached();
-            // A page is anonymous unless it belongs to the machine's one shmem file.
             case ANON -> m.file().entries().keys().stream().noneMatch(offset -> isShmemPageAt(m, offset, page));
             case ANON_EXCLUSIVE -> m.page(page).exclusive();
             case KSM -> folio.ksm();
@@ -154,18 +134,15 @@ public final class BufferHooks extends Mte {
         };
     }
 
-    /** Whether a PTE maps any page of the folio. */
     private static boolean isFolioMapped(Machine m, Pfn head) {
         int mappingPtes = m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
         return mappingPtes > 0;
     }
 
-    /** Whether a process has pinned any page of the folio. */
     private static boolean isFolioPinned(Machine m, Pfn head) {
         return m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
     }
 
-    /** Whether the page holds this offset of the shmem file, in the page cache or in the swap cache. */
     private static boolean isShmemPageAt(Machine m, Offset offset, Pfn page) {
         boolean isInPageCache = Objects.equals(m.file().resident(offset), page);
         return isInPageCache

@@ -9,13 +9,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * A correct sample design for dynamic tag storage, in which the RAM for tags is lent to programs. That RAM is divided
- * into <em>blocks</em>, and a block holds either tags or data. A block is identified by its first frame.
- *
- * <p>This design takes a block from the page allocator for the first page that needs it for tags, and releases the
- * block as soon as the last such page is freed. Before a block holds tags, its data cache lines must be cleaned. This
- * design cleans them only at boot, and after the block has held data. {@link LazyBlockHooks} instead keeps an
- * idle block, and cleans a block whenever it takes it.
+ * Takes a block of tag storage for its first page, and releases it with the last. A block's data cache lines must be
+ * cleaned before it holds tags: this design does so only at boot, and after the block has held data.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any other call
 public final class EagerBlockHooks extends MteSwapTags implements TagStorageHooks {
@@ -27,13 +22,11 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
     /** For each block, the number of pages whose tags it holds. */
     private int[] users;
 
-    /** Called at boot. Cleans the data cache lines of every block. */
     @Override
     public void attach(TagStorageEnv services) {
         storage = services;
         users = new int[storage.geometry().frames()];
         for (TagRegion region : storage.geometry().regions()) {
-            // A region's RAM for tags is tagPages() frames from the frame tagStart() on.
             int blockPages = region.block();
             for (int offset = 0; offset + blockPages <= region.tagPages(); offset += blockPages) {
                 storage.invalidateData(region.tagStart() + offset);
@@ -41,7 +34,6 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
         }
     }
 
-    /** If the new page lies in a block, the block now holds data, and is marked dirty. */
     @Override
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
         for (TagRegion region : storage.geometry().regions()) {
@@ -54,11 +46,9 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
         super.prepNewPage(pfn, zero, zeroTags);
     }
 
-    /** Provides storage for the tags of a folio. */
     @Override
     public void reserve(int head, int pages) {
         for (int pfn = head; pfn < head + pages; pfn++) {
-            // This is the block that holds the page's tags.
             int block = storage.blockOf(pfn);
             users[block]++;
             if (users[block] == 1) {
@@ -71,7 +61,6 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
         }
     }
 
-    /** Cleans the tag cache lines of a freed folio, and releases the blocks that no other page needs. */
     @Override
     public void free(int head, int pages) {
         for (int pfn = head; pfn < head + pages; pfn++) {

@@ -11,14 +11,11 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * A correct sample design for contpte, for pagetwin's own test suite, written as a user would write it. It
- * <em>folds</em> a block of PTEs (sets {@code PTE_CONT} in all of them) when the last PTE of the block is set, if they
- * then map consecutive pages of one folio. It unfolds the block before one of them is cleared. It flushes the TLB only
- * where the CPU needs that.
+ * Folds a contpte block when its last PTE is set, and unfolds it before a PTE is cleared. It flushes the TLB only where
+ * the CPU needs that.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets env before any other call
 public final class FoldingHooks implements PageTableHooks {
-    /** Gives access to the page tables and the TLB. {@code env.contPtes()} is the number of PTEs in a block. */
     private PageTableEnv env;
 
     @Override
@@ -34,13 +31,12 @@ public final class FoldingHooks implements PageTableHooks {
             return pte;
         }
         for (int i = 0; i < env.contPtes(); i++) {
-            // withFlagsOf(a, b) is a, plus the young and dirty bits of b.
             pte = PteCodec.withFlagsOf(pte, env.read(mm, blockOf(va) + i));
         }
         return PteCodec.withoutCont(pte);
     }
 
-    /** For GUP-fast, which does not need the young and dirty bits of the block's other PTEs. So one read is enough. */
+    /** GUP-fast does not need the young and dirty bits of the block's other PTEs, so one read is enough. */
     @Override
     public long getLockless(int mm, int va) {
         return env.read(mm, va);
@@ -50,7 +46,6 @@ public final class FoldingHooks implements PageTableHooks {
     @Override
     public void setAccessFlags(int mm, int va, long pte) {
         long old = env.read(mm, va);
-        // common() is the PTE without its young, dirty and contiguous bits.
         boolean onlyGainsFlags = !PteCodec.isCont(old) && PteCodec.common(old) == PteCodec.common(pte);
         if (onlyGainsFlags) {
             long previous = env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte));
@@ -90,7 +85,6 @@ public final class FoldingHooks implements PageTableHooks {
         }
     }
 
-    /** An invariant: the services (the methods of {@code env}) describe the CPU and the folios correctly. */
     @Always
     boolean servicesDescribeTheMachine(Machine spec) {
         Cpu cpu = spec.bounds().profile().cpu();
@@ -105,7 +99,6 @@ public final class FoldingHooks implements PageTableHooks {
                 && env.folioPages(pfn.index()) == spec.pagesOf(pfn).size();
     }
 
-    /** Whether the PTEs of a block map aligned, consecutive frames of one folio, all with the same flags. */
     private boolean canFold(int mm, int block) {
         long first = env.read(mm, block);
         // The two tests differ: a PROT_NONE PTE is present but not valid, and one of the zero page is the reverse.
@@ -115,20 +108,13 @@ public final class FoldingHooks implements PageTableHooks {
         int pfn = PteCodec.pfn(first);
         boolean isAlignedInOneFolio =
                 pfn % env.contPtes() == 0 && pfn + env.contPtes() <= env.folioHead(pfn) + env.folioPages(pfn);
-        // advance(first, i) is the first PTE with i added to its frame number.
         return isAlignedInOneFolio
                 && IntStream.range(1, env.contPtes())
                         .allMatch(i -> env.read(mm, block + i) == PteCodec.advance(first, i));
     }
 
-    /**
-     * Folds or unfolds a block, by break-before-make: clears all its PTEs, flushes, and writes the changed PTEs.
-     * Hardware may mark a PTE until it is cleared, so the young and dirty bits are taken from the atomic exchanges.
-     *
-     * @param change sets or clears {@code PTE_CONT} in a PTE
-     */
+    /** Break-before-make. Hardware may mark a PTE until it is cleared, so young and dirty come from the exchanges. */
     private void convert(int mm, int block, LongUnaryOperator change) {
-        // The block's first PTE, which collects the young and dirty bits of all the others.
         long merged = env.exchange(mm, block, PteCodec.NONE);
         for (int i = 1; i < env.contPtes(); i++) {
             merged = PteCodec.withFlagsOf(merged, env.exchange(mm, block + i, PteCodec.NONE));
@@ -144,9 +130,7 @@ public final class FoldingHooks implements PageTableHooks {
         }
     }
 
-    /** The first address of the block that contains {@code va}. */
     private int blockOf(int va) {
-        // Round down to a multiple of the block size, which is a power of two.
         return va & -env.contPtes();
     }
 }

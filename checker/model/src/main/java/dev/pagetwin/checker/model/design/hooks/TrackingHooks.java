@@ -20,35 +20,20 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sample design that tests whether core mm calls every hook, and with the right arguments. The <em>hooks</em> of a
- * design are its methods that core mm calls, as Linux calls an architecture's code.
- *
- * <p>This design inherits its handling of tags from {@link MteSwapTags}. In addition it keeps a <em>shadow copy</em> of
- * the page tables, the allocated frames and the swap slots, which it updates from the arguments of its hooks. Only
- * the few events without a hook are read from the specification. After each step, the two {@code @Always} invariants
- * compare that copy with the specification. So a missing hook call or a wrong argument is a failure, even for a hook
- * that arm64 does not need.
- *
- * <p>The shadow copy stores what a PTE points to as one number, the PTE's <em>target</em>:
- *
- * <ul>
- *   <li>0, 1, 2 and so on for the frame that the PTE maps, or that is being migrated;
- *   <li>-1 for an empty PTE, and for a PTE of the zero page;
- *   <li>-2, -3, -4 and so on for a swap entry of slot 0, 1, 2.
- * </ul>
+ * Tests that core mm calls every hook with the right arguments, even those that arm64 does not need. It keeps a shadow
+ * copy of the PTEs, frames and slots from those arguments, and compares it with the specification. A PTE's target is
+ * its frame, -1 if it is empty or maps the zero page, or -2, -3 and so on for slot 0, 1.
  */
 public final class TrackingHooks extends MteSwapTags {
-    /** The target of an empty PTE. */
     private static final int NOTHING = -1;
 
-    /** The target of a swap entry for slot 0. */
     private static final int FIRST_SLOT = -2;
 
     private static final int NO_SHMEM_PAGE = -1;
 
     // ---- the shadow copy. Only the checks depend on it, and they bring it up to date, so it is all @Scratch
 
-    /** The target of each PTE. All arrays and bit sets about PTEs are indexed by {@link #index}. */
+    /** All arrays and bit sets about PTEs are indexed by {@link #index}. */
     @Scratch
     private int[] targets = {};
 
@@ -56,11 +41,9 @@ public final class TrackingHooks extends MteSwapTags {
     @Scratch
     private final BitSet exposesTags = new BitSet();
 
-    /** The address spaces that exist. */
     @Scratch
     private final BitSet alive = new BitSet();
 
-    /** The frames that are in use. */
     @Scratch
     private final BitSet allocated = new BitSet();
 
@@ -74,7 +57,7 @@ public final class TrackingHooks extends MteSwapTags {
 
     // ---- for the check that fork calls copyPte for each PTE of the child
 
-    /** The address spaces that a fork is still filling. One that this step has created counts too, forked or not. */
+    /** Address spaces that a fork is still filling, and any that this step has created. */
     @Scratch
     private final BitSet beingForked = new BitSet();
 
@@ -111,7 +94,6 @@ public final class TrackingHooks extends MteSwapTags {
         copied.clear(index(mm, 0), index(mm + 1, 0));
     }
 
-    /** Gives the arrays an element for each virtual page of each address space. */
     private void allocateArrays() {
         Geometry geometry = env().geometry();
         targets = new int[geometry.mms() * geometry.vas()];
@@ -139,15 +121,8 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /**
-     * Whether a call of {@link #setPte} comes from unfolding a contpte block, and must be ignored. For example:
-     *
-     * <ol>
-     *   <li>{@link #zapPte} announces that a PTE of frame 5 is going to be cleared. The shadow PTE becomes empty, and
-     *       its old target is 5.
-     *   <li>The kernel first unfolds the block: it sets each PTE again, without the contiguous bit. So {@code setPte}
-     *       reports frame 5 once more.
-     *   <li>The kernel clears the PTE, and calls no further hook. So the shadow PTE must have stayed empty.
-     * </ol>
+     * After {@link #zapPte}, an unfold sets each PTE of the block again, and then the kernel clears the PTE without a
+     * further hook. So that {@link #setPte} must be ignored.
      */
     private boolean isRewriteByUnfold(int mm, int va, long newPte) {
         boolean hasContpte = env().geometry().cont() != 1;
@@ -174,12 +149,10 @@ public final class TrackingHooks extends MteSwapTags {
         recordPte(mm, va, PteCodec.NONE);
     }
 
-    /** Reclaim replaces a present PTE by a swap entry. */
     @Override
     public boolean unmapOne(int mm, int va, long oldPte, int pfn, int slot) {
         requireMapped(mm, va, oldPte, pfn);
         retarget(index(mm, va), slotTarget(slot));
-        // True lets the kernel go ahead and unmap the page.
         return true;
     }
 
@@ -192,14 +165,12 @@ public final class TrackingHooks extends MteSwapTags {
         return true;
     }
 
-    /** The kernel puts back a PTE that it had begun to unmap. */
     @Override
     public void remapOne(int mm, int va, long oldPte, int pfn) {
         recordPte(mm, va, oldPte);
         requireTarget(mm, va, pfn);
     }
 
-    /** A swap-in is about to replace a swap entry by a present PTE. */
     @Override
     public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
         requireTarget(mm, va, slotTarget(slot));
@@ -208,7 +179,7 @@ public final class TrackingHooks extends MteSwapTags {
         recordPte(mm, va, PteCodec.NONE);
     }
 
-    /** A swap-in has installed a present PTE. This hook comes after {@link #setPte}, so it only checks. */
+    /** Comes after {@link #setPte}, so it only checks. */
     @Override
     public void doSwapPage(int mm, int va, long newPte, int slot, int pfn) {
         requireMapped(mm, va, newPte, pfn);
@@ -234,13 +205,12 @@ public final class TrackingHooks extends MteSwapTags {
         readFromDevice.clear(slot, slot + env().folioPages(pfn));
     }
 
-    /** A slot is read from the swap device, with or without the swap cache. */
     @Override
     public void swapSlotRead(int slot) {
         readFromDevice.set(slot);
     }
 
-    /** A slot's page has been read into the swap cache. This hook comes after {@link #swapSlotRead}. */
+    /** Comes after {@link #swapSlotRead}. */
     @Override
     public void swapCacheRead(int slot, int pfn) {
         requireThat(
@@ -257,7 +227,6 @@ public final class TrackingHooks extends MteSwapTags {
 
     // ---- the comparison
 
-    /** Whether the shadow copy has the specification's frames and slots. */
     @Always
     boolean hooksReportEachFrameAndSlot(Machine spec) {
         for (Pfn pfn : spec.bounds().pfns()) {
@@ -282,19 +251,13 @@ public final class TrackingHooks extends MteSwapTags {
         return true;
     }
 
-    /**
-     * Whether the hooks should have reported a frame as allocated. A frame that is soft-offlined is a special case: it
-     * is not free in the specification, but the hooks were told that it was freed.
-     */
+    /** A soft-offlined frame is not free in the specification, but the hooks were told that it was freed. */
     private static boolean isInUse(Machine spec, Pfn pfn) {
         return !spec.free(pfn) && spec.folio(pfn).lock() != FolioLock.OFFLINE;
     }
 
     /**
-     * Whether the shadow copy has the specification's address spaces and PTEs.
-     *
-     * <p>Unlike a normal invariant, this one also changes the design's state. Some events have no hook, such as the end
-     * of a fork. This method runs after each step, so it can read those events from the specification.
+     * This invariant also changes the design's state: it reads the events that have no hook, such as the end of a fork.
      */
     @Always
     boolean hooksReportEachPte(Machine spec) {
@@ -305,7 +268,6 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int pteIndex = index(id.index(), va.index());
-                // Catch up with what has happened without a hook.
                 excusePinnedPageFromCopyPte(spec, pteIndex, pte);
                 clearIfRemovedWithoutHook(spec, pteIndex, pte);
 
@@ -319,9 +281,8 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /**
-     * If the parent's page is pinned, fork gives the child an exclusive copy, and need not call {@link #copyPte}. So
-     * each PTE of an exclusive page is excused. This cannot wait until the fork ends, since the copy may be swapped out
-     * by then.
+     * Fork copies a pinned page, and need not call {@link #copyPte} for that exclusive copy. This cannot wait until the
+     * fork ends, since the copy may be swapped out by then.
      */
     private void excusePinnedPageFromCopyPte(Machine spec, int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
@@ -329,15 +290,11 @@ public final class TrackingHooks extends MteSwapTags {
         }
     }
 
-    /** Whether a running fork has given the child this PTE, and has left out the call of {@link #copyPte}. */
     private boolean hasForkMissedCopyPte(MmId child, int pteIndex, @Nullable Pte pte) {
         return pte != null && beingForked.get(child.index()) && !copied.get(pteIndex);
     }
 
-    /**
-     * Clears a shadow PTE in the three cases for which there is no hook: the kernel has mapped the zero page, reclaimed
-     * an {@code MADV_FREE} page, or unmapped a shmem page that stays in its file.
-     */
+    /** No hook reports mapping the zero page, reclaiming an {@code MADV_FREE} page, or unmapping a shmem page. */
     private void clearIfRemovedWithoutHook(Machine spec, int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present || pte instanceof Pte.Migration || pte instanceof Pte.Swap) {
             return;
@@ -352,7 +309,6 @@ public final class TrackingHooks extends MteSwapTags {
         }
     }
 
-    /** Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. */
     private boolean shadowPteMatches(int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry) {
             return targets[pteIndex] == entry.page().index() && exposesTags.get(pteIndex) == entry.exposesTags();
@@ -366,7 +322,6 @@ public final class TrackingHooks extends MteSwapTags {
         return targets[pteIndex] == NOTHING;
     }
 
-    /** Forgets the PTE's old target, and notes whether the PTE maps a shmem page or an {@code MADV_FREE} page. */
     private void prepareForNextStep(Machine spec, int pteIndex, @Nullable Pte pte) {
         oldTargets[pteIndex] = NOTHING;
         if (pte instanceof Pte.Present entry) {
@@ -381,13 +336,11 @@ public final class TrackingHooks extends MteSwapTags {
 
     // ---- reading and writing the shadow PTEs
 
-    /** Records a PTE's new value in the shadow copy. */
     private void recordPte(int mm, int va, long pte) {
         retarget(index(mm, va), targetOf(pte));
         exposesTags.set(index(mm, va), PteCodec.exposesTags(pte));
     }
 
-    /** Gives the PTE at an {@link #index} a new target, and remembers the old target. */
     private void retarget(int pteIndex, int target) {
         if (target != targets[pteIndex]) {
             oldTargets[pteIndex] = targets[pteIndex];
@@ -395,7 +348,7 @@ public final class TrackingHooks extends MteSwapTags {
         }
     }
 
-    /** Encodes a swap slot as a target. The result is negative, so that it cannot be mistaken for a frame. */
+    /** Negative, so that it cannot be mistaken for a frame. */
     private static int slotTarget(int slot) {
         return FIRST_SLOT - slot;
     }
@@ -410,18 +363,15 @@ public final class TrackingHooks extends MteSwapTags {
         return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : NOTHING;
     }
 
-    /** The position of a PTE in the arrays and bit sets. */
     private int index(int mm, int va) {
         return mm * env().geometry().vas() + va;
     }
 
-    /** Throws unless the shadow copy and {@code pte} both map the frame {@code pfn} at the address. */
     private void requireMapped(int mm, int va, long pte, int pfn) {
         requireTarget(mm, va, pfn);
         requireTarget(mm, va, targetOf(pte));
     }
 
-    /** Throws unless the shadow copy has this target at the address. */
     private void requireTarget(int mm, int va, int target) {
         requireThat(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
     }

@@ -11,17 +11,12 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that a call in progress, such as munmap or fork, acts on the right addresses. This is part of checking the
- * full specification against {@link TaggedSwap}, the small specification (core) of swap. The core has only steps on
- * single PTEs, and knows no calls. So {@link SwapExplainer} adds two rules from this class: an operation that names no
- * address acts only within the range of its call, and a call that ends has covered its whole range.
- *
- * <p>In all methods, a null {@code call} means that the process is not in the middle of a call.
+ * {@link TaggedSwap} knows no calls, so this adds two rules: an operation without an address acts only within its
+ * call's range, and a call that ends has covered its whole range. A null {@code call} means that none is in progress.
  */
 final class CallRanges {
     private CallRanges() {}
 
-    /** Whether a core step stays within the range of this call. A step without an address always does. */
     static boolean allows(@Nullable Call call, CoreStep step) {
         if (!(step.arguments().get(0) instanceof Address address)) {
             return true;
@@ -30,7 +25,6 @@ final class CallRanges {
         return switch (call) {
             // munmap, exit or MADV_DONTNEED clears only the PTEs of its range.
             case Call.Zapping zap -> va.isBetween(zap.first(), zap.last());
-            // A fork copies PTEs only to its own child.
             case Call.Forking fork ->
                 !step.name().equals("fork") || step.arguments().contains(fork.child());
             // mremap moves a PTE of the old range to the same position in the new range.
@@ -40,19 +34,12 @@ final class CallRanges {
                         && step.arguments().contains(new Va(va.index() + MoveRanges.distance(move)));
             // The other steps of mremap unmap the destination, or the tail that is cut off the old range.
             case Call.Moving move -> MoveRanges.isUnmapped(move, va);
-            // A swap-in or a copy-on-write fault touches only the faulting address.
             case Call.SwappingIn fault -> va.equals(fault.va());
             case Call.Copying fault -> va.equals(fault.va());
             case null, default -> true;
         };
     }
 
-    /**
-     * Whether a call that has just ended has reached every PTE of its range.
-     *
-     * @param after the full specification's state after the call
-     * @param core the core's view of that state
-     */
     static boolean hasReachedEveryPte(@Nullable Call call, MmId mm, Machine after, TaggedSwap core) {
         for (Address address : core.ptes().keySet()) {
             if (address.mm().equals(mm) && isLeftOut(call, address, after, core)) {
@@ -62,7 +49,6 @@ final class CallRanges {
         return true;
     }
 
-    /** Whether a PTE that still exists after the call shows that the call has missed it. */
     private static boolean isLeftOut(@Nullable Call call, Address address, Machine after, TaggedSwap core) {
         Va va = address.va();
         if (call instanceof Call.Forking fork) {

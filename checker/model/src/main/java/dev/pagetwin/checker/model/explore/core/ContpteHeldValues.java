@@ -8,23 +8,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Takes the steps of {@link ContpteBlocks} that leave no trace in the page tables. That class is the small
- * specification of contiguous PTEs, here called the <em>core</em>.
- *
- * <p>When the kernel clears a PTE or builds a new value, it keeps the value in a local variable. The core models that:
- * it <em>holds</em> the value for an address, until it sets the PTE to it or <em>releases</em> (discards) it. {@link
- * ContpteExplainer} sees only the kernel's PTE writes, so this class works out where a written value has come from.
- *
- * <p>The name of each step that the core takes is passed to {@code takenSteps}.
+ * Takes the steps of {@link ContpteBlocks} that leave no trace in the page tables. The core holds a value where the
+ * kernel keeps a cleared or new PTE in a local variable.
  */
 final class ContpteHeldValues {
     private ContpteHeldValues() {}
 
-    /**
-     * Makes the core hold the value that the kernel is about to write at an address. If the core holds a value for the
-     * same page already, it reuses that value with its dirty bit. So if the kernel has lost that bit, the core's PTE
-     * and the kernel's PTE will differ.
-     */
+    /** Reuses a held value of the same page with its dirty bit, so that the PTEs differ if the kernel has lost it. */
     static void hold(ContpteBlocks core, Address address, Pte wanted, Consumer<String> takenSteps) {
         Pte cleared = core.held().get(address);
         if (cleared == null) {
@@ -54,7 +44,6 @@ final class ContpteHeldValues {
         takenSteps.accept("build");
     }
 
-    /** At the end of an operation, releases the values that it has cleared or built, and never written. */
     static void releaseAll(ContpteBlocks core, Consumer<String> takenSteps) {
         for (Address address : List.copyOf(core.held().keySet())) {
             release(core, address, takenSteps);

@@ -18,14 +18,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the implementation's page tables into the types of {@link ContpteBlocks}, so that the two can be compared.
- * {@code ContpteBlocks} is the small specification of contiguous PTEs, here called the <em>core</em>.
- *
- * <p>Hardware sets two bits in a real PTE, dirty and young, but a PTE of the core has only a dirty bit. So each
- * instance of this class tracks one of the two real bits, and reports it as the core's dirty bit.
+ * Translates the implementation's page tables into the types of {@link ContpteBlocks}. The core has only a dirty bit,
+ * so each instance tracks either the real dirty or the real young bit as that.
  */
 public final class ContpteTranslator {
-    /** The bit of a real PTE that is reported as the core's dirty bit. */
     public enum TrackedBit {
         DIRTY,
         YOUNG
@@ -34,14 +30,13 @@ public final class ContpteTranslator {
     /** The operations of {@code MADV_FREE}, which clears both the dirty and the young bit. */
     private static final Set<String> LAZY_FREE = Set.of("batch.free", "lazy-free.mark");
 
-    // The core's protection is an int that it only compares for equality. This class builds it from these two bits.
+    // The core only compares protections for equality.
     private static final int WRITABLE = 1;
     private static final int TAGGED = 2;
 
     private final Bounds bounds;
     private final KernelView view;
     private final TrackedBit bit;
-    /** The core's addresses for all virtual pages of all processes. */
     private final Set<Address> addresses = new HashSet<>();
 
     public ContpteTranslator(Bounds bounds, KernelView view, TrackedBit bit) {
@@ -58,16 +53,12 @@ public final class ContpteTranslator {
         }
     }
 
-    /**
-     * The implementation's valid PTEs at this moment, in the core's types. PMD mappings are left out, and so are
-     * invalid PTEs, such as swap entries and {@code PROT_NONE}.
-     */
+    /** Leaves out PMD mappings, and invalid PTEs such as swap entries and {@code PROT_NONE}. */
     public Map<Address, Pte> ptes() {
         Map<Address, Pte> ptes = new HashMap<>();
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 long word = view.rawPte(mm, va);
-                // Round the address down to a multiple of the PMD size, 2^order pages.
                 int firstOfPmd = (va >> bounds.order()) << bounds.order();
                 if (PteCodec.isValid(word) && !view.beginsPmdMapping(mm, firstOfPmd)) {
                     ptes.put(address(mm, va), pte(word));
@@ -77,7 +68,6 @@ public final class ContpteTranslator {
         return ptes;
     }
 
-    /** A state of the core that has these PTEs, and no page table change in progress. */
     public ContpteBlocks coreWith(Map<Address, Pte> ptes) {
         return new ContpteBlocks(
                 addresses,
@@ -87,9 +77,7 @@ public final class ContpteTranslator {
                 /* tlb= */ new HashSet<>());
     }
 
-    /** Whether an operation may clear the tracked bit of a PTE that stays valid. */
     boolean mayClean(Op op) {
-        // An operation may be wrapped in a Raced, which adds a concurrent access by another CPU. Unwrap it.
         String operation = Ops.kindOf(Raced.withoutRace(op)).name();
         boolean clearsYoungBit = operation.startsWith("age.");
         return LAZY_FREE.contains(operation) || (bit == TrackedBit.YOUNG && clearsYoungBit);
@@ -99,17 +87,12 @@ public final class ContpteTranslator {
         return bounds.contPtes();
     }
 
-    /**
-     * The core's address for a virtual page: a block number and an index in the block. The core has no processes, so
-     * the blocks of all processes share one numbering. With two processes, the first has blocks 0, 2, 4 and so on, and
-     * the second has blocks 1, 3, 5.
-     */
+    /** The core has no processes, so their blocks interleave: of two, the first has blocks 0, 2, 4 and so on. */
     Address address(int mm, int va) {
         int blockInProcess = va / bounds.contPtes();
         return new Address(blockInProcess * bounds.mms() + mm, va % bounds.contPtes());
     }
 
-    /** The core's PTE for a valid PTE, given as the hardware sees it. */
     Pte pte(Translation valid) {
         return new Pte(
                 page(valid.page().index()),
@@ -119,7 +102,6 @@ public final class ContpteTranslator {
                 /* written= */ false);
     }
 
-    /** The core's PTE for a valid PTE, given as a raw page table word. */
     private Pte pte(long word) {
         return new Pte(
                 page(PteCodec.isZero(word) ? zeroPage() : PteCodec.pfn(word)),
@@ -129,7 +111,6 @@ public final class ContpteTranslator {
                 /* written= */ false);
     }
 
-    /** The core's page for a frame: its folio, its aligned physical block, and its index in that block. */
     private Page page(int pfn) {
         int folio = pfn == zeroPage() ? pfn : view.head(pfn);
         return new Page(folio, pfn / bounds.contPtes(), pfn % bounds.contPtes());

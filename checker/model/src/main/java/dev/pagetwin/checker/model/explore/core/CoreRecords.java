@@ -17,13 +17,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Copies and checks the state of any core by reflection. A <em>core</em> is a small specification of one subject. It is
- * a record whose components, here called <em>tables</em>, are mutable sets and maps. Its invariants are its public
- * boolean methods without parameters.
- */
+/** Copies and checks the state of any core by reflection. Its sets and maps are called tables. */
 public final class CoreRecords {
-    /** What reflection has found in a core's class. */
     private record Shape(Constructor<?> constructor, List<Method> accessors, List<Method> invariants) {}
 
     private static final ClassValue<Shape> SHAPES = new ClassValue<>() {
@@ -48,7 +43,6 @@ public final class CoreRecords {
                 && method.getParameterCount() == 0;
     }
 
-    /** The sets and maps of a state, in the order of the record's components. */
     static List<Object> tablesOf(Record state) {
         List<Object> tables = new ArrayList<>();
         for (Method accessor : SHAPES.get(state.getClass()).accessors()) {
@@ -57,11 +51,7 @@ public final class CoreRecords {
         return tables;
     }
 
-    /**
-     * Copies a state with all its tables, so that the copy can be changed without affecting the original.
-     *
-     * @throws IllegalStateException if the core's constructor throws
-     */
+    /** @throws IllegalStateException if the core's constructor throws */
     @SuppressWarnings("unchecked") // The constructor is that of the state's own class.
     public static <S extends Record> S copy(S state) {
         List<Object> tables = tablesOf(state);
@@ -78,10 +68,7 @@ public final class CoreRecords {
         return table instanceof Map<?, ?> map ? new HashMap<>(map) : new HashSet<>((Set<?>) table);
     }
 
-    /**
-     * The name of the first invariant that fails in a state, or null. An invariant fails if it returns false or throws
-     * {@link StepDisabled}. A core throws that exception when it looks up a value that is missing from a map.
-     */
+    /** The first invariant that returns false or throws {@link StepDisabled}, as for a missing map entry; or null. */
     public static @Nullable String brokenInvariant(Record state) {
         for (Method invariant : SHAPES.get(state.getClass()).invariants()) {
             if (!holds(invariant, state)) {
@@ -112,7 +99,6 @@ public final class CoreRecords {
             }
             throw new IllegalStateException(method + " has thrown", e);
         } catch (IllegalAccessException e) {
-            // This cannot happen, because only public methods are called. The message says so.
             throw new IllegalStateException(method + " is public", e);
         }
     }

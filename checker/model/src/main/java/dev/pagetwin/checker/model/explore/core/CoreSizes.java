@@ -18,18 +18,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/**
- * Defines the sizes at which {@link CoreExplorer} searches each <em>core</em>, a small specification of one subject. A
- * {@link SizedCore} consists of a start state and the core's steps, each with every combination of a few argument
- * values. A separate proof by induction covers larger sizes.
- */
+/** The sizes at which {@link CoreExplorer} searches each core. A separate proof by induction covers larger ones. */
 public final class CoreSizes {
     private CoreSizes() {}
 
-    /**
-     * The cores that {@code pagetwin check} searches by default. The swap core comes in two sizes, because fork needs
-     * two processes and mremap needs two addresses.
-     */
+    /** The swap core comes in two sizes, because fork needs two processes and mremap needs two addresses. */
     public static List<SizedCore> all() {
         return List.of(
                 swap(/* processes= */ 2, /* addresses= */ 1),
@@ -38,7 +31,6 @@ public final class CoreSizes {
                 tagStorage());
     }
 
-    /** {@link TaggedSwap} with two frames, two slots and two tags. */
     public static SizedCore swap(int processes, int addresses) {
         Bounds bounds = new Bounds(
                 processes,
@@ -52,7 +44,7 @@ public final class CoreSizes {
         return new SizedCore("mms=" + processes + " vas=" + addresses, SwapStates.empty(), swapSteps(bounds));
     }
 
-    /** Each step of {@link TaggedSwap} with all arguments within these bounds. An int argument is a tag. */
+    /** An int argument is a tag. */
     static List<CoreStep> swapSteps(Bounds bounds) {
         return CoreStep.withAllArguments(
                 TaggedSwap.class,

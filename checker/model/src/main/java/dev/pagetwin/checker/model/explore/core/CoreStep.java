@@ -15,14 +15,10 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One step of a <em>core</em>, a small specification of one subject, with values for all its arguments. A core is a
- * record that holds the state, and its steps are its public void methods. They are found by reflection, so that no step
- * can be forgotten. A step changes the state in place, or throws {@link StepDisabled} if its precondition is false.
- *
- * @param call the method with the arguments bound, so that it takes only the state
+ * A step of a core with its arguments. Steps are found by reflection, so that none can be forgotten. A step changes the
+ * state in place, or throws {@link StepDisabled} if its precondition is false.
  */
 public record CoreStep(Method method, List<Object> arguments, MethodHandle call) {
-    /** The methods that are the steps of a core, in a fixed order. */
     public static List<Method> methodsOf(Class<? extends Record> core) {
         return Stream.of(core.getDeclaredMethods())
                 .filter(method -> Modifier.isPublic(method.getModifiers()) && method.getReturnType() == void.class)
@@ -30,25 +26,16 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
                 .toList();
     }
 
-    /** The names of the steps of a core, in the same order. */
     public static List<String> namesOf(Class<? extends Record> core) {
         return methodsOf(core).stream().map(Method::getName).toList();
     }
 
-    /**
-     * Lists each step with each combination of arguments. {@code values}, which {@code CoreSizes} supplies, gives the
-     * possible arguments for each parameter type.
-     */
     static List<CoreStep> withAllArguments(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();
         methodsOf(core).forEach(method -> addBindings(method, List.of(), values, steps));
         return steps;
     }
 
-    /**
-     * Adds a step to {@code steps} for each argument list of the method that starts with {@code bound}. Each level of
-     * the recursion chooses one more argument.
-     */
     private static void addBindings(
             Method method, List<Object> bound, Map<Class<?>, List<? extends Object>> values, List<CoreStep> steps) {
         if (bound.size() == method.getParameterCount()) {
@@ -69,7 +56,6 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
 
     private static MethodHandle bind(Method method, List<Object> arguments) {
         try {
-            // Parameter 0 is the receiver, the state. Bind all parameters after it.
             return MethodHandles.insertArguments(MethodHandles.lookup().unreflect(method), 1, arguments.toArray())
                     .asType(MethodType.methodType(void.class, Record.class));
         } catch (IllegalAccessException e) {
@@ -82,7 +68,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
         return method.getName();
     }
 
-    /** The state after this step, or null if the step may not run. The given state does not change. */
+    /** Null if the step may not run. The given state does not change. */
     <S extends Record> @Nullable S stateAfter(S before) {
         S state = CoreRecords.copy(before);
         try {

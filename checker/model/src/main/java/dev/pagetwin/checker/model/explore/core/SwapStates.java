@@ -20,11 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Maps a state of the full specification, a {@link Machine}, to a state of {@link TaggedSwap}. That class is the small
- * specification of swap with memory tags, here called the <em>core</em>. The core has PTEs, pages with one tag each,
- * the swap cache, dirty bits, the tag saved for each slot, and the tag that each address is expected to read.
- */
+/** Maps a state of the full specification to one of the core {@link TaggedSwap}. */
 public final class SwapStates {
     private SwapStates() {}
 
@@ -47,9 +43,8 @@ public final class SwapStates {
     }
 
     /**
-     * The state of the core that corresponds to a machine. The machine must have only one tag per page. The result
-     * leaves out VMAs, data and locks. In the core a fault takes no time, so the result also leaves out a page or slot
-     * that only an unfinished fault is using.
+     * The machine must have one tag per page. Leaves out VMAs, data and locks, and also what only an unfinished fault
+     * is using, since a fault takes no time in the core.
      */
     public static TaggedSwap coreViewOf(Machine m) {
         TaggedSwap core = empty();
@@ -84,7 +79,6 @@ public final class SwapStates {
         return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
     }
 
-    /** Adds the tag that each address with a PTE must read: the one that was stored there last. */
     private static void addExpectedTags(TaggedSwap core, Machine m) {
         for (Address address : core.ptes().keySet()) {
             int expectedTag = m.stored(address.mm(), address.va()).tags().get(0);
@@ -92,7 +86,6 @@ public final class SwapStates {
         }
     }
 
-    /** @param slot the page's slot, or null if the page is not in the swap cache */
     private static void addAllocatedPage(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
         if (slot != null) {
             addPageInSwapCache(core, m, page, slot);
@@ -109,8 +102,8 @@ public final class SwapStates {
     private static void addPageInSwapCache(TaggedSwap core, Machine m, Pfn page, SlotId slot) {
         core.pages().put(page, tagOf(m.page(page)));
         core.swapCache().put(page, slot);
-        // Why an unused page counts as dirty: suppose that only the page's last PTE is dirty, and is then zapped. The
-        // machine loses the dirty bit with the PTE, but the core's zap never makes a page clean.
+        // An unused page counts as dirty: zapping its last, dirty PTE loses the bit in the machine, but the core's zap
+        // never makes a page clean.
         if (m.folio(page).dirty() || hasDirtyPte(m, page) || isUnused(m, page, slot)) {
             core.dirty().add(page);
         }
@@ -139,16 +132,12 @@ public final class SwapStates {
         });
     }
 
-    /** Whether a slot has no swap entries left, but a fault that bypasses the swap cache is still reading it. */
     private static boolean isSlotKeptOnlyByFault(Machine m, SlotId slot) {
         boolean isReadByFault = m.claimed(slot);
         return isReadByFault && !hasSwapEntries(m, slot);
     }
 
-    /**
-     * Whether the machine and the core agree on which swap slots are allocated. A slot on a device that is switched off
-     * does not count as allocated.
-     */
+    /** A slot on a device that is switched off does not count as allocated. */
     public static boolean agreeOnSlots(Machine m, TaggedSwap core) {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean isAllocated =

@@ -6,18 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A table that relates the full specification to {@code TaggedSwap}, the small specification of swap, here called the
- * <em>core</em>. For each <em>operation</em> of the full specification, the table lists the sequences of core
- * <em>steps</em> that may have the same effect. An operation that fails takes no step.
- *
- * <p>{@link SwapExplainer} checks that each run of an operation matches one of its sequences.
+ * For each operation of the full specification, the sequences of {@code TaggedSwap}'s steps that may have its effect.
+ * An operation that fails takes no step.
  */
 public final class SwapTable {
-    /**
-     * Read {@code operations("fault").mayTake("fault", "initTags?")} as: the full specification's operation
-     * {@code fault} may take the core's step of the same name, and then optionally {@code initTags}. An operation that
-     * is in several rows may follow any of them.
-     */
+    /** A {@code ?} marks an optional step. An operation that is in several rows may follow any of them. */
     private static final List<Row> ROWS = List.of(
             operations("mmap", "munmap", "mprotect", "madvise", "madvise-fork").takeNoStep(),
             operations("mremap", "fork", "exit", "load", "ldg", "gup-write").takeNoStep(),
@@ -60,13 +53,11 @@ public final class SwapTable {
 
     private record Row(List<String> operations, List<String> steps) {}
 
-    /** The first half of a row. */
     private record Operations(List<String> names) {
         Row mayTake(String... steps) {
             return new Row(names, List.of(steps));
         }
 
-        /** The operations leave the core's state as it is. */
         Row takeNoStep() {
             return new Row(names, List.of());
         }
@@ -78,10 +69,7 @@ public final class SwapTable {
         return new Operations(List.of(names));
     }
 
-    /**
-     * The sequences of steps that an operation may take. A row with an optional step yields two sequences, one without
-     * the step and one with it. The result is empty if the operation has no row.
-     */
+    /** Empty if the operation has no row. */
     public static List<List<String>> sequencesOf(String operation) {
         List<List<String>> sequences = new ArrayList<>();
         for (Row row : ROWS) {
@@ -92,7 +80,6 @@ public final class SwapTable {
         return sequences;
     }
 
-    /** Expands {@code [zap, freeSwap?]} to {@code [zap]} and {@code [zap, freeSwap]}, in that order. */
     private static List<List<String>> expandOptionalSteps(List<String> steps) {
         List<List<String>> sequences = List.of(List.of());
         for (String step : steps) {
@@ -111,11 +98,6 @@ public final class SwapTable {
         return sequences;
     }
 
-    /**
-     * Whether the core and this table apply to a preset, which is a size of the model and a set of operations. The
-     * preset must swap pages out, save tags at writeback as arm64 does, and have one tag (granule) per page. Each of
-     * its operations must have a row.
-     */
     public static boolean covers(Preset preset) {
         Profile profile = preset.bounds().profile();
         return preset.swapsOut()

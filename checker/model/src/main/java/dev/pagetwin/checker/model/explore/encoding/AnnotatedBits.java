@@ -3,12 +3,8 @@ package dev.pagetwin.checker.model.explore.encoding;
 import java.util.Arrays;
 
 /**
- * A bit string that holds an encoded state, and remembers where the <em>ids</em> in it are. An id is the number of a
- * process, a page frame or a swap slot. With this record, {@link Canonicalizer} can renumber the ids without decoding
- * the state.
- *
- * <p>{@link MachineEncoder} writes the state in <em>sections</em>, such as one for each process. This class records the
- * bit offset at which each section starts, and the offset, kind and value of each id.
+ * A bit string that records where its sections start and where its ids (of processes, frames and slots) are, so that
+ * {@link Canonicalizer} can renumber them without decoding the state.
  */
 public final class AnnotatedBits extends Bits {
     private static final int INITIAL_CAPACITY = 16;
@@ -22,10 +18,8 @@ public final class AnnotatedBits extends Bits {
     /** The width of an id in bits, which is the same for all ids. */
     private int idBits;
 
-    /** The bit offset at which each section starts. */
     private int[] sectionOffsets = new int[INITIAL_CAPACITY];
 
-    /** For each section, the index of its first recorded id. */
     private int[] sectionFirstIds = new int[INITIAL_CAPACITY];
 
     private int sectionCount;
@@ -37,7 +31,6 @@ public final class AnnotatedBits extends Bits {
         sectionCount = 0;
     }
 
-    /** Appends an id and records where it is. {@code kind} is one of the {@link IdKinds}. */
     void putId(int kind, int id, int width) {
         if (idCount == idOffsets.length) {
             idOffsets = Arrays.copyOf(idOffsets, 2 * idCount);
@@ -60,17 +53,15 @@ public final class AnnotatedBits extends Bits {
         sectionFirstIds[sectionCount++] = idCount;
     }
 
-    /** The index just after a section's last id. Like all indexes of ids, it refers to the parallel arrays. */
     int indexAfterLastIdIn(int section) {
         return indexOfFirstIdIn(section + 1);
     }
 
-    /** The index of a section's first id. For the section after the last, this is the total number of ids. */
+    /** For the section after the last, this is the total number of ids. */
     int indexOfFirstIdIn(int section) {
         return section == sectionCount ? idCount : sectionFirstIds[section];
     }
 
-    /** The kind of the recorded id with this index. */
     int kindAt(int index) {
         return idKinds[index];
     }
@@ -85,7 +76,6 @@ public final class AnnotatedBits extends Bits {
         for (int i = indexOfFirstIdIn(section); i < indexAfterLastIdIn(section); i++) {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
-                // Copy the bits up to this id, then write the new id in its place.
                 out.putRange(this, from, idOffsets[i]);
                 out.put(newId, idBits);
                 from = idOffsets[i] + idBits;

@@ -2,18 +2,12 @@ package dev.pagetwin.checker.model.explore.encoding;
 
 import java.util.Arrays;
 
-/**
- * A growable string of bits, which holds an encoded state. Values are appended at its end, or read in turn from its
- * start. Bit i of the string is bit {@code i % 64} of word {@code i / 64}.
- */
+/** A growable string of bits. Bit i is bit {@code i % 64} of word {@code i / 64}. */
 public class Bits {
-    /** A word is a {@code long}. */
     public static final int BITS_PER_WORD = 64;
 
-    /** {@code bitOffset >> WORD_SHIFT} is {@code bitOffset / 64}, the index of the bit's word. */
     private static final int WORD_SHIFT = 6;
 
-    /** {@code bitOffset & BIT_IN_WORD_MASK} is {@code bitOffset % 64}, the bit's place in its word. */
     private static final int BIT_IN_WORD_MASK = BITS_PER_WORD - 1;
 
     // Odd multipliers with well-mixed bits, for the hash.
@@ -23,20 +17,18 @@ public class Bits {
     private long[] words = new long[8];
 
     /**
-     * The word that is being filled. {@link #put} adds to it, and overwrites its place in {@link #words}. So the array
-     * may hold old contents, and {@link #clear} need not zero it.
+     * The word being filled. {@link #put} overwrites its place in {@link #words}, so {@link #clear} need not zero the
+     * array.
      */
     private long lastWord;
 
     private int length;
     private int readPosition;
 
-    /** The number of bits needed for the numbers 0 to {@code values - 1}: for example, 3 bits for 5 to 8 values. */
     static int bitsNeededFor(int values) {
         return 32 - Integer.numberOfLeadingZeros(values - 1);
     }
 
-    /** Resets the string for writing. */
     public void clear() {
         lastWord = 0;
         length = 0;
@@ -55,11 +47,6 @@ public class Bits {
         }
     }
 
-    /**
-     * Starts the next word with the high bits of a value that did not fit into the previous word.
-     *
-     * @param used how many bits of the previous word were in use before the value was added
-     */
     private void beginWord(long value, int used) {
         if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
@@ -69,7 +56,7 @@ public class Bits {
         words[length >> WORD_SHIFT] = lastWord;
     }
 
-    /** Like {@link #put}, but throws if the value is too wide. Otherwise two states could get the same encoding. */
+    /** Throws if the value is too wide, since two states could otherwise get the same encoding. */
     final void putChecked(int value, int width) {
         boolean hasHigherBits = value >>> width != 0;
         if (hasHigherBits) {
@@ -78,7 +65,6 @@ public class Bits {
         put(value, width);
     }
 
-    /** Appends the bits of another string from offset {@code from} up to, but excluding, {@code to}. */
     final void putRange(Bits other, int from, int to) {
         for (int i = from; i < to; i += BITS_PER_WORD) {
             int width = Math.min(BITS_PER_WORD, to - i);
@@ -86,7 +72,6 @@ public class Bits {
         }
     }
 
-    /** Replaces the contents with {@code count} words from {@code from[start]} on, and starts reading at bit 0. */
     void load(long[] from, int start, int count) {
         if (words.length < count) {
             words = new long[count];
@@ -124,12 +109,11 @@ public class Bits {
         return length;
     }
 
-    /** The number of words that have been read so far, rounded up. */
     int wordsRead() {
         return (readPosition + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
 
-    /** The length in words. Padding bits are 0. */
+    /** Padding bits are 0. */
     public int wordCount() {
         return (length + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
@@ -139,7 +123,6 @@ public class Bits {
         return words;
     }
 
-    /** Whether this string sorts before the other, if words are compared lexicographically. */
     boolean sortsBefore(Bits other) {
         int common = Math.min(wordCount(), other.wordCount());
         int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);
@@ -148,10 +131,8 @@ public class Bits {
                 : words[firstDifference] < other.words[firstDifference];
     }
 
-    /** A hash of the whole string. */
     long hash() {
-        // Start from the length times a large constant. The plain length is small, so XOR with a small first word could
-        // give the same result for different strings.
+        // The plain length is small, so XOR with a small first word could give different strings one hash.
         long hash = length * LENGTH_MULTIPLIER;
         for (int i = 0; i < wordCount(); i++) {
             hash = (hash ^ words[i]) * WORD_MULTIPLIER;

@@ -4,14 +4,10 @@ import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.MmId;
 
-/**
- * Decodes what {@link CallEncoder} has written. Java evaluates arguments from left to right, so each constructor call
- * reads its fields in their order.
- */
+/** Decodes what {@link CallEncoder} has written. This relies on Java evaluating arguments from left to right. */
 final class CallDecoder {
     private CallDecoder() {}
 
-    /** Reads the call that a process has in progress, which starts with the number of its type. */
     static Call read(FieldReader in) {
         return switch (in.readNibble()) {
             case TypeCodes.CALL_SWAPPING_IN ->

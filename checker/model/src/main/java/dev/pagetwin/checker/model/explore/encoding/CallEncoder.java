@@ -2,11 +2,7 @@ package dev.pagetwin.checker.model.explore.encoding;
 
 import dev.pagetwin.spec.state.Call;
 
-/**
- * Encodes a {@link Call}: a system call or page fault that a process has begun and not finished. {@link MachineEncoder}
- * writes it as part of a state, and {@link CallDecoder} reads it back. The encoding is four bits (a nibble) for the
- * type of the call, followed by its fields. The record of each type explains its fields.
- */
+/** Encodes a {@link Call} as a nibble for its type, followed by its fields. */
 final class CallEncoder {
     private CallEncoder() {}
 
@@ -20,7 +16,6 @@ final class CallEncoder {
                 out.putFlag(fault.bypass());
             }
             case Call.Reserving fault -> {
-                // This is a fault that reserves tag storage for a folio.
                 out.putNibble(TypeCodes.CALL_RESERVING);
                 out.putVa(fault.va());
                 out.putPfn(fault.page());
@@ -62,7 +57,6 @@ final class CallEncoder {
                 out.putFlag(collapse.copied());
             }
             case Call.Copying fault -> {
-                // This is a copy-on-write fault that has copied the page, and has yet to map the copy.
                 out.putNibble(TypeCodes.CALL_COPYING);
                 out.putVa(fault.va());
                 out.putPfn(fault.from());
@@ -70,12 +64,10 @@ final class CallEncoder {
                 out.putFlag(fault.unshare());
             }
             case Call.Poking poke -> {
-                // This is a ptrace call that has written a tag, and has yet to mark the page dirty.
                 out.putNibble(TypeCodes.CALL_POKING);
                 out.putPfn(poke.page());
             }
             case Call.Installing fault -> {
-                // This is a swap fault that has freed the slot, and has yet to set the PTE.
                 out.putNibble(TypeCodes.CALL_INSTALLING);
                 out.putVa(fault.va());
                 out.putSlot(fault.slot());

@@ -9,7 +9,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Reads the single fields of an encoded state, in the order in which {@link FieldWriter} has appended them. */
 final class FieldReader {
-    /** The width in bits of a PFN, a swap slot, a virtual address and any other value read by {@link #readNumber}. */
     private final int idBits;
 
     private final Bits in = new Bits();
@@ -18,7 +17,6 @@ final class FieldReader {
         this.idBits = FieldWriter.idBits(bounds);
     }
 
-    /** Starts to read a new state from the {@code length} words that begin at {@code words[from]}. */
     void load(long[] words, int from, int length) {
         in.load(words, from, length);
     }
@@ -53,7 +51,6 @@ final class FieldReader {
         return Va.of(readNumber());
     }
 
-    /** Reads a number such as a PFN, a virtual address, a file offset or a length in pages. */
     int readNumber() {
         return in.read(idBits);
     }

@@ -10,13 +10,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.EnsuresNonNullIf;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Appends the single fields of a state, such as a PFN or a flag, to a bit string. {@link MachineEncoder} uses it, and
- * {@link FieldReader} reads the fields back. Process numbers, PFNs and swap slots are called <em>ids</em>. The bit
- * string records where each id is, so that {@link Canonicalizer} can renumber the ids later.
- */
+/** Appends the single fields of a state to a bit string, and records where its ids are. */
 final class FieldWriter {
-    /** The width of a small value, such as an enum constant, a tag, a page's data, a folio order or a type code. */
+    /** For a small value, such as an enum constant, a tag, a page's data, a folio order or a type code. */
     static final int NIBBLE_BITS = 4;
 
     private final int idBits;
@@ -36,7 +32,6 @@ final class FieldWriter {
         return Bits.bitsNeededFor(mostValues);
     }
 
-    /** Starts the next section of the state. Each process, frame and swap slot has a section of its own. */
     void beginSection() {
         out.beginSection();
     }
@@ -69,7 +64,7 @@ final class FieldWriter {
         putNumber(va.index());
     }
 
-    /** Appends an address, a file offset or a length. These are never renumbered, so they do not count as ids. */
+    /** An address, a file offset or a length. These are never renumbered. */
     void putNumber(int value) {
         out.putChecked(value, idBits);
     }
@@ -78,7 +73,6 @@ final class FieldWriter {
         out.putChecked(value, NIBBLE_BITS);
     }
 
-    /** Appends a flag that says whether the value is non-null, and returns that flag. */
     @EnsuresNonNullIf(expression = "#1", result = true)
     boolean putPresence(@Nullable Object value) {
         putFlag(value != null);

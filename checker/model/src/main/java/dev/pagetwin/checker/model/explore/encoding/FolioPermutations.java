@@ -10,28 +10,16 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Lists some valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
- * that differ only in their numbering (symmetry reduction).
- *
- * <p>A permutation lists the old numbers in their new order. Large folios must stay aligned and contiguous. So frames
- * and slots move only in aligned <em>blocks</em> of the largest folio size. With folios of two pages and four frames,
- * the permutations are {@code [0, 1, 2, 3]} and {@code [2, 3, 0, 1]}. A partial block at the end stays in place. The
- * identity comes first in each list.
+ * Some valid ways to renumber frames or slots, each as the old numbers in their new order, the identity first. Large
+ * folios must stay aligned and contiguous, so ids move only in aligned blocks of the largest folio size.
  */
 public final class FolioPermutations {
-    /**
-     * The limit on the number of permutations, because the search encodes each state once per permutation. Blocks stay
-     * in place if permuting them would exceed the limit.
-     */
+    /** The search encodes each state once per permutation. Blocks stay in place rather than exceed this. */
     private static final int MAX_PERMUTATIONS = 24;
 
     private FolioPermutations() {}
 
-    /**
-     * The permutations of frames. Normally any two blocks may change places. But with dynamic tag storage, the number
-     * of a frame decides which page of RAM holds its tags, and renumbering must not change that page. So two blocks
-     * may change places only if the tags of both lie entirely in the same page.
-     */
+    /** With dynamic tag storage, renumbering must not change which page holds a frame's tags. */
     public static List<int[]> frames(Bounds bounds) {
         int blockSize = 1 << bounds.order();
         List<Integer> blockStarts = blockStarts(bounds.pages(), blockSize);
@@ -41,7 +29,6 @@ public final class FolioPermutations {
         return permuteWithinGroups(groups, blockSize, bounds.pages());
     }
 
-    /** Groups the blocks by the page that holds their tags. Leaves a block out if no single page does. */
     private static Collection<List<Integer>> groupByTagPage(List<Integer> blockStarts, int blockSize, Bounds bounds) {
         Map<Integer, List<Integer>> blocksByTagPage = new TreeMap<>();
         for (int first : blockStarts) {
@@ -58,9 +45,7 @@ public final class FolioPermutations {
         return blocksByTagPage.values();
     }
 
-    /**
-     * The permutations of slots. Each slot stays on its swap device, and a block that spans two devices stays in place.
-     */
+    /** Each slot stays on its swap device, and a block that spans two devices stays in place. */
     public static List<int[]> slots(Bounds bounds) {
         int slotsPerDevice = bounds.slots() / bounds.devices();
         int blockSize = 1 << bounds.order();
@@ -75,7 +60,6 @@ public final class FolioPermutations {
         return permuteWithinGroups(blocksByDevice.values(), blockSize, bounds.slots());
     }
 
-    /** The start of each whole block: 0 and 2 for five frames in blocks of two. */
     private static List<Integer> blockStarts(int count, int blockSize) {
         List<Integer> starts = new ArrayList<>();
         for (int first = 0; first + blockSize <= count; first += blockSize) {
@@ -84,11 +68,6 @@ public final class FolioPermutations {
         return starts;
     }
 
-    /**
-     * The permutations of {@code count} frames or slots.
-     *
-     * @param groups each group lists the starts of blocks that may change places with each other
-     */
     private static List<int[]> permuteWithinGroups(Collection<List<Integer>> groups, int blockSize, int count) {
         int[] identity = IntStream.range(0, count).toArray();
         List<int[]> permutations = List.of(identity);
@@ -102,7 +81,6 @@ public final class FolioPermutations {
         return permutations;
     }
 
-    /** Combines each of the permutations found so far with each arrangement of the blocks of one more group. */
     private static List<int[]> withEachArrangementOf(List<Integer> group, int blockSize, List<int[]> foundSoFar) {
         List<int[]> permutations = new ArrayList<>();
         for (int[] original : foundSoFar) {
@@ -119,7 +97,7 @@ public final class FolioPermutations {
         return permutations;
     }
 
-    /** The factorial of n, or the largest int if it does not fit, which happens from 13 on. */
+    /** The largest int from 13 on. */
     private static int factorial(int n) {
         if (n <= 1) {
             return 1;

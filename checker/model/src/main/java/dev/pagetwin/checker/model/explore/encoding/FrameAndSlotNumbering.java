@@ -4,30 +4,20 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
 
 /**
- * Renumbers the page frames and swap slots of a state, in an order that does not depend on their old numbers (ids). Two
- * states that differ only in these ids then become equal. For example, the frame that the first process maps first
- * becomes frame 0, whatever its old id was. {@link Canonicalizer} uses this class when any frame or slot may take any
- * id.
- *
- * <p>{@link #assignAll} walks through the state. When it first meets a frame or slot, it <em>assigns</em> it the next
- * new id: 0, then 1, and so on. All variables here that name a frame or slot hold its old id.
+ * Renumbers frames and slots in the order in which a walk through the state meets them, which does not depend on their
+ * old ids. All variables here that name a frame or slot hold its old id.
  */
 final class FrameAndSlotNumbering {
     private static final int NONE = -1;
 
-    /** The encoded state. It has a section for each address space, frame and slot, and knows the ids in each. */
     private final AnnotatedBits state;
 
-    /** Finds and hashes the sections of {@link #state}. */
     private final StateSections sections;
 
-    /** Receives the new ids. */
     private final Renumbering renumbering;
 
-    /** For each frame, its slot in the swap cache, or {@link #NONE}. */
     private final int[] slotOfFrame;
 
-    /** For each frame, the frame that it migrates to or from, or {@link #NONE}. */
     private final int[] migrationPartnerOf;
 
     FrameAndSlotNumbering(Bounds bounds, AnnotatedBits state, StateSections sections, Renumbering renumbering) {
@@ -38,10 +28,7 @@ final class FrameAndSlotNumbering {
         this.migrationPartnerOf = new int[bounds.pages()];
     }
 
-    /**
-     * Finds each frame's slot in the swap cache, and its partner in a migration. Call this once for each state, before
-     * {@link #assignAll}.
-     */
+    /** Call this once for each state, before {@link #assignAll}. */
     void findSlotsAndPartners() {
         Arrays.fill(slotOfFrame, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
@@ -61,7 +48,7 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Gives every frame and slot its new id. The address spaces must have their new ids already. */
+    /** The address spaces must have their new ids already. */
     void assignAll() {
         renumbering.clear(IdKinds.FRAME);
         renumbering.clear(IdKinds.SLOT);
@@ -70,7 +57,6 @@ final class FrameAndSlotNumbering {
         assignRestInHashOrder();
     }
 
-    /** Assigns the frames and slots that PTEs, pins, calls in progress and the shmem file's page cache refer to. */
     private void assignUsedByProcessesAndFile() {
         for (int mm : renumbering.oldIdsInNewOrder(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));
@@ -78,11 +64,7 @@ final class FrameAndSlotNumbering {
         assignReferencedBy(sections.sectionOfFile());
     }
 
-    /**
-     * Assigns what the walk has not reached, such as free frames, by a hash of the contents. If two frames have the
-     * same contents, their order does not matter. If different contents happen to have the same hash, the search may
-     * visit a state twice under different ids, but it misses none.
-     */
+    /** If different contents have the same hash, the search may visit a state twice, but it misses none. */
     private void assignRestInHashOrder() {
         while (renumbering.unassignedCount(IdKinds.FRAME) > 0) {
             renumbering.assignIfUnassigned(IdKinds.FRAME, unassignedWithSmallestHash(IdKinds.FRAME));
@@ -93,7 +75,6 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Assigns the frames and slots that a section refers to, in their order there. */
     private void assignReferencedBy(int section) {
         for (int i = state.indexOfFirstIdIn(section); i < state.indexAfterLastIdIn(section); i++) {
             if (state.kindAt(i) != IdKinds.MM) {
@@ -102,13 +83,7 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /**
-     * Assigns all that can be reached from the assigned frames and slots. A frame leads to its slot and its migration
-     * partner, and a slot leads to its frames in the swap cache.
-     *
-     * <p>The assigned frames serve as a work queue: this method goes through them by new id, and a newly assigned frame
-     * joins the end. The slots form a second queue, which is served when the first is empty.
-     */
+    /** The assigned frames and slots serve as two work queues, in the order of their new ids. */
     private void assignNeighboursOfAssigned() {
         int frameQueueHead = 0;
         int slotQueueHead = 0;
@@ -134,7 +109,6 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Assigns the frames that the swap cache holds for this slot. */
     private void assignFramesCachedAt(int slot) {
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             if (slotOfFrame[frame] == slot) {
@@ -143,7 +117,6 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Among the frames or slots that have no new id yet, finds the one with the smallest hash. Returns its old id. */
     private int unassignedWithSmallestHash(int kind) {
         boolean isOnlyOneLeft = renumbering.unassignedCount(kind) == 1;
         int smallest = NONE;

@@ -33,12 +33,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Java evaluates
- * arguments from left to right, so a constructor call reads its components in their order. An optional value is a flag
- * of one bit, and later the value if the flag is set. Not thread-safe.
+ * Decodes what {@link MachineEncoder} has written, relying on arguments being evaluated left to right. Not thread-safe.
  */
 public final class MachineDecoder {
-    /** The state at boot. Decoding starts from its immutable maps, and derives new ones with {@code with}. */
     private final Machine initialState;
 
     private final Bounds bounds;
@@ -46,7 +43,6 @@ public final class MachineDecoder {
 
     private final FieldReader in;
 
-    /** Creates a decoder for states with these bounds. */
     public MachineDecoder(Bounds bounds) {
         this.initialState = Machine.boot(bounds);
         this.bounds = bounds;
@@ -54,15 +50,13 @@ public final class MachineDecoder {
         this.in = new FieldReader(bounds);
     }
 
-    /** Decodes the state that begins at {@code words[from]}. The state need not use all {@code length} words. */
+    /** The state need not use all {@code length} words. */
     public Machine decode(long[] words, int from, int length) {
         in.load(words, from, length);
-        // The flag before each address space says whether its process exists.
         IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), _ -> in.readFlag() ? readAddressSpace() : null);
         IdMap<Pfn, Folio> folios = initialState.folios();
         IdMap<Pfn, Page> pages = initialState.pages();
         for (int i = 0; i < bounds.pages(); i++) {
-            // A frame has its folio, if it is the folio's first frame, and then its own content.
             boolean isFirstFrameOfFolio = in.readFlag();
             if (isFirstFrameOfFolio) {
                 folios = folios.with(Pfn.of(i), readFolio());
@@ -93,16 +87,10 @@ public final class MachineDecoder {
         return IdMap.of(bounds.deviceIds(), _ -> SwapDeviceState.values()[in.readNibble()]);
     }
 
-    /** The length in words of the state that was decoded last. */
     public int wordsRead() {
         return in.wordsRead();
     }
 
-    /**
-     * Reads each virtual page of a process, and then its system call or fault in progress. The <em>expected
-     * content</em> of a virtual page, which {@link Mm} calls its ghost, is the data and tags that the process has
-     * stored there last.
-     */
     private Mm readAddressSpace() {
         IdMap<Va, Vma> vmas = emptyMm.vmas();
         IdMap<Va, Pte> ptes = emptyMm.ptes();
@@ -136,7 +124,6 @@ public final class MachineDecoder {
         return new Mm(vmas, ptes, expectedContents, callInProgress, pins, pmdMappings);
     }
 
-    /** Reads a page that is pinned for a device. It is "placed" if its address has not been unmapped or moved since. */
     private PinnedPage readPin() {
         return new PinnedPage(in.readPfn(), /* write= */ in.readFlag(), /* placed= */ in.readFlag());
     }
@@ -151,7 +138,6 @@ public final class MachineDecoder {
         return new Vma(prot, mte, offset, locked, dontCopy, wipeOnFork);
     }
 
-    /** Reads a PTE, which starts with the number of its type; null for an empty one. */
     private @Nullable Pte readPte() {
         return switch (in.readNibble()) {
             case TypeCodes.PTE_NONE -> null;
@@ -162,7 +148,7 @@ public final class MachineDecoder {
                         /* tagged= */ in.readFlag(),
                         /* dirty= */ in.readFlag(),
                         AccessFlag.values()[in.readNibble()],
-                        /* waits= */ in.readFlag()); // whether the PTE waits for tag storage
+                        /* waits= */ in.readFlag());
             case TypeCodes.PTE_SWAP -> new Pte.Swap(in.readSlot(), /* exclusive= */ in.readFlag());
             case TypeCodes.PTE_MIGRATION ->
                 new Pte.Migration(
@@ -184,9 +170,6 @@ public final class MachineDecoder {
         return new Folio(order, lock, migratesTo, dirty, writeback, slot, lazyFree, ksm);
     }
 
-    /**
-     * Reads a migration's new folio. It is "moved" once it has replaced the old one, and "empty" before any copying.
-     */
     private Destination readMigrationDestination() {
         return new Destination(in.readPfn(), /* moved= */ in.readFlag(), /* empty= */ in.readFlag());
     }
@@ -200,7 +183,6 @@ public final class MachineDecoder {
                 /* reserved= */ in.readFlag());
     }
 
-    /** Reads an expected content. It is discardable after {@code MADV_FREE}. */
     private Content readContent() {
         return new Content(/* data= */ in.readNibble(), readTags(), /* discardable= */ in.readFlag());
     }
@@ -213,7 +195,6 @@ public final class MachineDecoder {
         return Tags.of(tags);
     }
 
-    /** Reads the shmem file: for each offset, its page cache entry and then its expected content. */
     private SharedFile readFile() {
         SharedFile file = initialState.file();
         for (int i = 0; i < bounds.offsets(); i++) {

@@ -23,32 +23,20 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Encodes states of the specification as bit strings, so that the exhaustive search can hash and store them.
- * {@link MachineDecoder} reads them back. Two states have the same encoding if and only if they are equal.
- * {@code MachineEncoderTest} fails if this class forgets a component of the state. Not thread-safe.
- *
- * <p>The encoding is divided into <em>sections</em>, which {@link Canonicalizer} can reorder: one for each address
- * space, frame and swap slot, and a last one for the shmem file and the swap devices.
- *
- * <p>An optional value is written as one bit, and later the value if there is one. {@code putPresence(value)} writes
- * that bit, and returns whether the value is non-null. In the maps of a state, {@code get} returns null for a missing
- * entry, and {@code at} is for entries that must exist.
+ * Encodes a state so that two encodings are equal if and only if the states are. There is a section for each address
+ * space, frame and slot, and a last one for the shmem file and the swap devices. An optional value is one bit, and
+ * later the value. {@code MachineEncoderTest} fails if a component is forgotten. Not thread-safe.
  */
 public final class MachineEncoder {
     private final Bounds bounds;
     private final FieldWriter out;
 
-    /** Creates an encoder that appends to {@code buffer}. */
     public MachineEncoder(Bounds bounds, AnnotatedBits buffer) {
         this.bounds = bounds;
         this.out = new FieldWriter(bounds, buffer);
     }
 
-    /**
-     * Appends a state, section by section.
-     *
-     * @throws IllegalArgumentException if the state has other bounds
-     */
+    /** @throws IllegalArgumentException if the state has other bounds */
     public void encode(Machine m) {
         // The comparison by identity is only a shortcut, since this runs for every state.
         if (m.bounds() != bounds && !m.bounds().equals(bounds)) {
@@ -96,7 +84,6 @@ public final class MachineEncoder {
             Va va = Va.of(i);
             putVma(mm.vmas().get(va));
             putPte(mm.ptes().get(va));
-            // The data and tags that the process has stored here last, and must read back.
             Content expectedContent = mm.ghost().get(va);
             PinnedPage pin = mm.pins().get(va);
             Leaf pmdMapping = mm.leaves().get(va);
@@ -106,7 +93,6 @@ public final class MachineEncoder {
             }
             if (pin != null) {
                 out.putPfn(pin.page());
-                // A pin is placed if its address has been neither unmapped nor moved since the pin was taken.
                 out.putFlags(pin.write(), pin.placed());
             }
             if (pmdMapping != null) {
@@ -140,7 +126,6 @@ public final class MachineEncoder {
             out.putNibble(present.prot().ordinal());
             out.putFlags(present.tagged(), present.dirty());
             out.putNibble(present.age().ordinal());
-            // Whether the PTE was made inaccessible because its page had no tag storage.
             out.putFlag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
             out.putNibble(TypeCodes.PTE_SWAP);

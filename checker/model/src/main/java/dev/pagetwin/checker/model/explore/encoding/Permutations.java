@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Permutations of the integers from 0. */
 public final class Permutations {
     private Permutations() {}
 
@@ -29,7 +28,6 @@ public final class Permutations {
         }
     }
 
-    /** The inverse permutation. */
     static int[] inverse(int[] permutation) {
         int[] inverse = new int[permutation.length];
         for (int i = 0; i < permutation.length; i++) {

@@ -4,17 +4,11 @@ import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.spec.Bounds;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Gives {@link Canonicalizer} access to an encoded state, without decoding it. The state is a bit string with a
- * <em>section</em> for each address space, frame and swap slot, and one for the shmem file and the swap devices. The
- * sections refer to each other by <em>ids</em>, the numbers of address spaces, frames and slots. This class can hash a
- * section while ignoring its ids, and can copy the whole state with new ids.
- */
+/** Hashes the sections of an encoded state without their ids, and copies it with new ids, without decoding it. */
 final class StateSections {
     /** The width in bits of a tag, and of the number that stands for a page's data. */
     private static final int VALUE_BITS = 4;
 
-    /** The width of {@link HiddenState#dirtyLines}, a frame's two flags for dirty CPU cache lines. */
     private static final int DIRTY_LINES_BITS = 2;
 
     private final Bounds bounds;
@@ -26,16 +20,12 @@ final class StateSections {
     private final int firstSlotSection;
     private final int fileSection;
 
-    /** A renumbering, indexed by kind and old id, that turns every id into 0. Copying with it blanks out the ids. */
+    /** Copying with this renumbering blanks out the ids. */
     private final int[][] everyIdToZero;
 
-    /** The buffer into which a section is copied to be hashed. */
     private final Bits scratch = new Bits();
 
-    /**
-     * Data that the implementation has and the specification lacks, such as the tags in free frames; null in a search
-     * of the specification alone.
-     */
+    /** Null in a search of the specification alone. */
     private @Nullable HiddenState hiddenState;
 
     StateSections(Bounds bounds, AnnotatedBits state) {
@@ -89,7 +79,6 @@ final class StateSections {
         state.copySection(section, everyIdToZero, scratch);
     }
 
-    /** Appends the whole state to {@code out}, with the sections in their new order and with the new ids in them. */
     void copyRenumbered(Renumbering renumbering, Bits out) {
         copySections(IdKinds.MM, FIRST_MM_SECTION, renumbering, out);
         copySections(IdKinds.FRAME, firstFrameSection, renumbering, out);
@@ -107,7 +96,6 @@ final class StateSections {
         }
     }
 
-    /** Copies the sections of all address spaces, frames or slots, as {@code kind} says, in their new order. */
     private void copySections(int kind, int firstSection, Renumbering renumbering, Bits out) {
         for (int oldId : renumbering.oldIdsInNewOrder(kind)) {
             state.copySection(firstSection + oldId, renumbering.newIdsByKind(), out);

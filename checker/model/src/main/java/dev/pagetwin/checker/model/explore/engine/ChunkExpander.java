@@ -1,37 +1,29 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * Computes the successors of states, for one thread of a breadth-first search. The states come in <em>chunks</em>,
- * which are arrays of consecutive encoded states.
- *
- * <p>For each state, this class calls the model's {@link Expander}. The expander reports each transition (an edge from
- * that state to a successor) by calling back one of this class's {@link Sink} methods. Their parameter {@code action}
- * is the number of the operation that the transition runs. These methods count the transitions, record violations, and
- * collect the successors in a {@link SuccessorBatch}.
+ * Runs the model's {@link Expander} on chunks, arrays of consecutive encoded states, for one thread. As its
+ * {@link Sink}, it counts transitions, records violations, and collects the successors in a {@link SuccessorBatch}.
  */
 final class ChunkExpander implements Sink {
     private final Expander expander;
 
-    /** Records the states and transitions that break a property. */
     private final FirstViolations violations;
 
     private final LevelCounts statistics;
     private final SuccessorCollector collector;
     private final boolean statesVaryInLength;
 
-    /** The length in longs of each state in a chunk. Unused if the states vary in length. */
+    /** In longs. Unused if the states vary in length. */
     private final int fixedStateWords;
 
-    /** The {@link Model#payloadWords}, only for checking the length of the successors. */
     private final int expectedPayloadWords;
 
-    /** Where the chunk's first state is in its level, as a {@link StatePosition}. Add i to get that of state i. */
+    /** The {@link StatePosition} of the chunk's first state. */
     private long chunkPosition;
 
-    /** The index in the chunk of the state that is being expanded. */
     private int parentIndex;
 
-    /** A state's transitions are numbered from 0, as the expander reports them. This is the number of the next. */
+    /** A state's transitions are numbered from 0, as the expander reports them. */
     private int nextOrdinal;
 
     ChunkExpander(Model model, int partitionBits, FirstViolations violations) {
@@ -50,10 +42,7 @@ final class ChunkExpander implements Sink {
         return statistics;
     }
 
-    /**
-     * Puts the initial states into the batch. The expander reports them as if they were successors. They are not
-     * reached by real transitions, so the statistics are cleared afterwards.
-     */
+    /** Initial states are not reached by real transitions, so the statistics are cleared afterwards. */
     void collectInitialStates(SuccessorBatch batch) {
         beginChunk(batch, /* position= */ 0);
         expander.emitInitialStates(this);
@@ -61,13 +50,7 @@ final class ChunkExpander implements Sink {
         statistics.clear();
     }
 
-    /**
-     * Expands a chunk, and puts the successors into the batch. Stops early at a state that violates a property.
-     *
-     * @param position the position of the chunk's first state
-     * @param stateCount the number of states in the chunk
-     * @param words the encoded states. If they vary in length, each is preceded by its length
-     */
+    /** Stops early at a state that violates a property. States that vary in length are each preceded by it. */
     void expand(SuccessorBatch batch, long position, int stateCount, long[] words) {
         beginChunk(batch, position);
         int offset = 0;
@@ -108,7 +91,6 @@ final class ChunkExpander implements Sink {
         statistics.transitions += transitionCount;
     }
 
-    /** Collects a successor that fits into one long, which also serves as its key. */
     @Override
     public void successor(int action, long key) {
         long origin = originOfNextTransition(action);
@@ -117,8 +99,7 @@ final class ChunkExpander implements Sink {
     }
 
     /**
-     * Collects a successor that is encoded in {@code words}. The search recognises a state by its key, which is either
-     * a hash of 128 bits in two halves, or a unique number in {@code keyLow}.
+     * The key is either a hash of 128 bits in two halves, or a unique number in {@code keyLow}.
      *
      * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
      */
@@ -132,33 +113,26 @@ final class ChunkExpander implements Sink {
         collector.add(origin, keyHigh, keyLow, words, from, length);
     }
 
-    /**
-     * Says how a successor is reached: from which state, and by which of its transitions. A trace is built of these.
-     */
     private long originOfNextTransition(int action) {
         return SuccessorOrigin.pack(parentIndex, nextOrdinal, action);
     }
 
-    /** Counts a transition that leads back to the state being expanded, and so has no new successor. */
     @Override
     public void selfLoop(int action) {
         countTransition(action);
     }
 
-    /** Records a transition that violates a property. */
     @Override
     public void violatingTransition(int action, String property) {
         violations.recordBadStep(chunkPosition + parentIndex, nextOrdinal);
         countTransition(action);
     }
 
-    /** Records that the state being expanded cannot make progress, as in a deadlock. */
     @Override
     public void stateStalls(String reason) {
         violations.recordStalledState(chunkPosition + parentIndex);
     }
 
-    /** Increments one of the model's own coverage counters. */
     @Override
     public void count(int counter) {
         statistics.counters[counter]++;

@@ -11,13 +11,11 @@ public interface Expander {
     /** Emits the initial states; their actions are ignored. */
     void emitInitialStates(Sink sink);
 
-    /** Loads the state that subsequent calls operate on. */
     void load(long[] words, int from, int length);
 
     /** A property that the loaded state violates, or null. A violating state is not expanded. */
     @Nullable
     String violation();
 
-    /** Emits all successors of the loaded state. */
     void expand(Sink sink);
 }

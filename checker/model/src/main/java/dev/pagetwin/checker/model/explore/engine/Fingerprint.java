@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * Hashes an encoded state to 128 bits with MurmurHash3 (x64, 128), whose constants these are. The hash serves as the
- * key of a state that is too large to be its own key. Two states that differ in only one word never collide, because
- * each round is a bijection. One instance is reused for many states, to avoid allocation.
+ * MurmurHash3 (x64, 128), for a state that is too large to be its own key. Two states that differ in only one word
+ * never collide, because each round is a bijection. One instance is reused, to avoid allocation.
  */
 public final class Fingerprint {
     private static final long C1 = 0x87C37B91114253D5L;
@@ -32,12 +31,10 @@ public final class Fingerprint {
         lo = b + hi;
     }
 
-    /** The upper half. */
     public long hi() {
         return hi;
     }
 
-    /** The lower half. */
     public long lo() {
         return lo;
     }

@@ -1,26 +1,16 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * Remembers the first violation of each kind in one level of a breadth-first search. A state is identified by its
- * <em>position</em>, its number within the level. The first violation is the one at the lowest position, so the result
- * does not depend on how the level is divided among threads. There are three kinds:
- *
- * <ul>
- *   <li>A <em>bad state</em> violates an invariant. A thread that finds one stops at once, because its remaining states
- *       have higher positions.
- *   <li>A <em>bad step</em> leads from a state of the level to a successor, and violates a property on the way. A
- *       thread that finds one goes on, because a bad state in the same level would give a trace that is one step
- *       shorter.
- *   <li>A <em>stalled state</em> cannot make progress, as in a deadlock.
- * </ul>
+ * The violations at the lowest position in a level, so that the result does not depend on the threads. A thread stops
+ * at a bad state, because its remaining states have higher positions. It goes on after a bad step, because a bad state
+ * in the same level would give a shorter trace. A stalled state cannot make progress.
  */
 final class FirstViolations {
-    /** The position that stands for no violation. Every real position is lower. */
+    /** Every real position is lower. */
     static final long NONE = Long.MAX_VALUE;
 
     private long badStatePosition = NONE;
 
-    // The first bad step: the state from which it starts (its parent), and its index among the steps from that state.
     private long badStepParentPosition = NONE;
     private int badStepOrdinal;
 
@@ -42,7 +32,6 @@ final class FirstViolations {
         stalledStatePosition = Math.min(stalledStatePosition, position);
     }
 
-    /** Discards the recorded violations. */
     void clear() {
         badStatePosition = NONE;
         badStepParentPosition = NONE;

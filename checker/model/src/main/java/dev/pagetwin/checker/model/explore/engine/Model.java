@@ -7,10 +7,8 @@ public interface Model {
     /** {@link #payloadWords()} of a model whose states differ in length. */
     int VARIABLE = -1;
 
-    /** Maximum number of actions in a model. */
     int MAX_ACTIONS = 1 << 12;
 
-    /** The kind of key that identifies a state. */
     enum Keys {
         /** A collision-free 64-bit key. */
         EXACT(1),
@@ -31,10 +29,8 @@ public interface Model {
     /** The model's name and bounds. */
     String name();
 
-    /** The action names, indexed by action number. */
     List<String> actions();
 
-    /** The names of additional coverage counters, such as rejected operations or invariant preconditions met. */
     default List<String> counters() {
         return List.of();
     }
@@ -44,7 +40,6 @@ public interface Model {
         return Long.MAX_VALUE;
     }
 
-    /** The kind of key that {@link Sink} is given. */
     Keys keys();
 
     /**

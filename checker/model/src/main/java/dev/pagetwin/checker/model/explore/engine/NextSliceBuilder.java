@@ -5,16 +5,10 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Builds one worker's {@link Slice}, its share of the states, for the next level of a breadth-first search. A builder
- * is used once. It reads the successor states that the workers have sent, and drops those that were visited before.
- * The rest are the new <em>frontier</em>, which is expanded next.
- *
- * <p>The states are divided by their hash into <em>partitions</em>, and each partition is handled separately, by a
- * {@link PartitionInbox}. A slice covers consecutive partitions. If it covers 16 to 31, then partition 18 has the
- * {@code indexInSlice} 2.
+ * Builds one worker's {@link Slice} for the next level: the received successors that were not visited before become its
+ * frontier. A builder is used once.
  */
 final class NextSliceBuilder {
-    /** The number of received words to buffer before delivering them to the inboxes. */
     private static final int MAX_BUFFERED_WORDS = 1 << 21;
 
     private final Model model;
@@ -25,7 +19,6 @@ final class NextSliceBuilder {
     private final Slice previous;
     private final Slice next;
 
-    /** One inbox for each partition of the slice. */
     private final PartitionInbox[] inboxes;
 
     NextSliceBuilder(Model model, int partitionBits, Slice previous) {
@@ -38,7 +31,7 @@ final class NextSliceBuilder {
         this.inboxes = new PartitionInbox[partitionCount];
     }
 
-    /** Returns the next slice. The messages must be sorted by {@link ShuffleMessage#address}. */
+    /** The messages must be sorted by {@link ShuffleMessage#address}. */
     Slice build(Iterator<ShuffleMessage> messages) {
         createInboxes();
         receive(messages);
@@ -46,7 +39,7 @@ final class NextSliceBuilder {
         return next;
     }
 
-    /** Sizes each inbox for twice as many states as its partition had in the previous frontier. */
+    /** Expects twice as many states as the partition had in the previous frontier. */
     private void createInboxes() {
         for (int indexInSlice = 0; indexInSlice < inboxes.length; indexInSlice++) {
             int previousStates = previous.frontierSizeOf(partitionAt(indexInSlice));
@@ -58,7 +51,6 @@ final class NextSliceBuilder {
         return previous.firstPartition + indexInSlice;
     }
 
-    /** Sorts the successors in the messages into the inboxes. */
     private void receive(Iterator<ShuffleMessage> messages) {
         List<SuccessorMessage> buffered = new ArrayList<>();
         long bufferedWords = 0;
@@ -78,7 +70,7 @@ final class NextSliceBuilder {
         deliverAndClear(buffered);
     }
 
-    /** Whether a message holds no states, but the statistics of the previous level, which a worker sends to itself. */
+    /** A worker sends itself the statistics of the previous level. */
     private static boolean isReport(ShuffleMessage message) {
         return ShuffleMessage.sequenceNumber(message.address()) == ShuffleMessage.REPORT_SEQUENCE_NUMBER;
     }
@@ -94,7 +86,6 @@ final class NextSliceBuilder {
         buffered.clear();
     }
 
-    /** Builds the frontier from the unvisited states in the inboxes. */
     private void buildFrontier() {
         List<Chunk> chunks = new ArrayList<>();
         for (int indexInSlice = 0; indexInSlice < inboxes.length; indexInSlice++) {
@@ -102,17 +93,15 @@ final class NextSliceBuilder {
             PartitionInbox.NewStates found = inboxes[indexInSlice].findUnvisited(visitedKeys, next.newStatesByAction);
             next.visitedRuns[indexInSlice] = found.allVisitedKeys();
             next.links[indexInSlice] = found.parentLinks();
-            // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
+            // The inbox may be large, so let it be garbage collected now.
             inboxes[indexInSlice] = new PartitionInbox(model, /* expectedStates= */ 0);
             addChunks(found.states(), partitionAt(indexInSlice), chunks);
         }
         storeAsFrontier(chunks);
     }
 
-    /** An array of consecutive encoded states, and the {@link StatePosition} of the first. */
     private record Chunk(long firstStatePosition, SegmentedRecords.Segment states) {}
 
-    /** Adds a chunk for each of the arrays (segments) in which a partition's states are stored. */
     private static void addChunks(SegmentedRecords states, int partition, List<Chunk> chunks) {
         for (SegmentedRecords.Segment segment : states.segments()) {
             long firstStatePosition = StatePosition.pack(partition, segment.firstRecordIndex());
@@ -120,7 +109,7 @@ final class NextSliceBuilder {
         }
     }
 
-    /** Copies the chunks into the next slice. Spark serializes slices, and a slice holds only plain arrays. */
+    /** Spark serializes slices, so a slice holds only plain arrays. */
     private void storeAsFrontier(List<Chunk> chunks) {
         next.chunkPositions = new long[chunks.size()];
         next.chunkSizes = new int[chunks.size()];

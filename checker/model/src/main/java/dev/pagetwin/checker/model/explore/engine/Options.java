@@ -5,9 +5,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 /**
  * The settings of a search on threads. None affects the counts or the trace, unless it ends the search early.
  *
- * @param workers the number of threads
  * @param memory the bytes of states at which the search ends as incomplete; the heap should be twice as large
- * @param stop cancels the search, which then ends as incomplete
  */
 public record Options(int workers, long memory, ProgressListener observer, Stop stop) {
     /** @throws IllegalArgumentException if {@code workers} or {@code memory} is below 1 */
@@ -17,7 +15,6 @@ public record Options(int workers, long memory, ProgressListener observer, Stop 
         }
     }
 
-    /** Two workers and half of the heap. */
     public static Options defaults() {
         return new Options(2, Runtime.getRuntime().maxMemory() / 2, ProgressListener.NONE, Stop.NEVER);
     }

@@ -3,18 +3,9 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * Stores how each state of a breadth-first search was reached, so that {@link TraceRebuilder} can rebuild the steps to
- * a failure. One instance serves the states of one hash partition in one level. The <em>link</em> of a state consists
- * of two numbers:
- *
- * <ul>
- *   <li>the <em>parent</em>: the {@link StatePosition} of the state in the previous level from which it was reached;
- *   <li>the <em>ordinal</em>: the index of the state among that parent's successors.
- * </ul>
- *
- * <p>The links are stored in the order of their states, each as two varints (integers of variable length). The states
- * arrive in the order of their parents, because the search sorts its messages that way. So only the difference from the
- * previous parent is stored: parents 5, 5, 8 become 5, 0, 3. A link then takes about two bytes.
+ * How each state of one partition and level was reached: its parent's {@link StatePosition}, and its ordinal among that
+ * parent's successors, as two varints. States arrive in the order of their parents, so only the difference from the
+ * previous parent is stored. A link then takes about two bytes.
  */
 final class ParentLinks {
     /** Room for two varints of 64 bits. */
@@ -29,13 +20,11 @@ final class ParentLinks {
 
     private byte[] bytes = new byte[64];
 
-    /** How many of the {@link #bytes} hold links. */
     private int used;
 
-    /** The parent of the link that was added last. */
     private long lastParent;
 
-    /** Finds the link with this index. {@code bytes} is what {@link #bytes()} has returned after {@link #trim}. */
+    /** {@code bytes} is what {@link #bytes()} has returned after {@link #trim}. */
     static ParentLookup.ParentLink linkAt(byte[] bytes, long index) {
         // A parent is stored as a difference from the previous one, so all earlier links must be read too.
         Reader reader = new Reader(bytes, bytes.length);
@@ -54,7 +43,6 @@ final class ParentLinks {
         lastParent = parent;
     }
 
-    /** Appends a number with 7 bits per byte, lowest first. The top bit of a byte says that another follows. */
     private void putVarint(long value) {
         long rest = value;
         while (rest >>> VALUE_BITS != 0) {
@@ -68,7 +56,6 @@ final class ParentLinks {
         return bytes;
     }
 
-    /** Frees unused capacity. */
     void trim() {
         bytes = Arrays.copyOf(bytes, used);
     }
@@ -77,7 +64,6 @@ final class ParentLinks {
         return new Reader(bytes, used);
     }
 
-    /** Reads links one after the other. */
     static final class Reader {
         private final byte[] bytes;
         private final int end;
@@ -90,7 +76,6 @@ final class ParentLinks {
             this.end = end;
         }
 
-        /** Goes to the next link; false at the end. */
         boolean next() {
             if (at == end) {
                 return false;

@@ -2,12 +2,7 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.stream.LongStream;
 
-/**
- * Estimates the number of unvisited states from the trend in growth per search level.
- *
- * <p>The growth is the size of the last level divided by that of the one before. If the growth is falling, it is
- * assumed to keep falling by the same factor with each level, and the sizes of the future levels are summed.
- */
+/** Estimates the unvisited states, assuming that the growth per level keeps falling by the same factor. */
 final class RemainingStatesForecast {
     private static final long UNKNOWN = -1;
     private static final int MAX_FUTURE_LEVELS = 10_000;
@@ -16,7 +11,7 @@ final class RemainingStatesForecast {
 
     private RemainingStatesForecast() {}
 
-    /** The estimated number of remaining states if growth keeps slowing at its current rate; -1 if unknown. */
+    /** Returns -1 if unknown. */
     static long remainingStates(long[] levels) {
         int levelCount = levels.length;
         if (levelCount < 3) {

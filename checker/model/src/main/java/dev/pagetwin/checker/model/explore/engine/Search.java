@@ -13,46 +13,28 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Breadth-first search of all reachable states of a {@link Model}, on the threads of this process.
- *
- * <p>Each thread owns the states whose hashes lie in a certain range, and keeps them in a {@link Slice}. Its
- * <em>frontier</em> is the states whose successors are computed next. Each level of the search has two phases, and all
- * threads finish one phase before the next begins:
- *
- * <ol>
- *   <li>Expand: each thread computes the successors of its frontier, and sends them to the inboxes of their owners.
- *   <li>Accept: each thread reads its inbox. The states that it has not visited before become its next frontier.
- * </ol>
- *
- * <p>Each state gets a <em>parent link</em> to the state from which it was reached. If a property is violated, these
- * links give the trace: the steps from an initial state to the violation.
+ * Breadth-first search of a {@link Model} on threads, each of which owns a range of hashes. Each level has two phases,
+ * with a barrier after each: the threads send their successors to the owners, and then read their inboxes.
  */
 public final class Search {
-    /**
-     * The number of hash ranges that are shared out among the threads. It affects which trace is reported if several
-     * are shortest. Apache Spark uses the same number unless it is given more shards, so that both report the same
-     * trace.
-     */
+    /** Affects which of several shortest traces is reported. Spark uses the same number by default, to match. */
     static final int PARTITIONS = 64;
 
     private static final long REPORT_INTERVAL_NANOS = 200_000_000;
 
     private final Options options;
 
-    /** Adds up the statistics of the threads, decides when the search ends, and builds the result. */
     private final SearchCoordinator coordinator;
 
     private final List<SliceThread> threads = new ArrayList<>();
 
-    /** The memory that all slices, parent links and messages take. */
     private final AtomicLong bytesInUse = new AtomicLong();
 
     private long lastReportNanos = System.nanoTime();
 
-    /** Whether some thread has found a state or step that violates a property. */
     private volatile boolean foundViolation;
 
-    /** Why the search should end early: an interrupt or the memory limit. Null if neither has happened. */
+    /** An interrupt or the memory limit, or null. */
     private volatile @Nullable String stopReason;
 
     /**
@@ -74,10 +56,7 @@ public final class Search {
         }
     }
 
-    /**
-     * Runs until all states are visited, a state or step violates a property, the limit on memory or states is reached,
-     * or the search is cancelled. Call it once.
-     */
+    /** Call it once. */
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
             // The initial states travel to their owners like successors.
@@ -99,10 +78,7 @@ public final class Search {
         }
     }
 
-    /**
-     * Why the threads must leave the current level unfinished, or null if they go on. Once a violation is found, they
-     * always finish the level, because the reported trace is chosen among all its violations.
-     */
+    /** After a violation the threads finish the level, because the trace is chosen among all its violations. */
     private @Nullable String reasonToGiveUp() {
         String reason = stopReason;
         return foundViolation ? null : reason;
@@ -124,7 +100,6 @@ public final class Search {
         }
     }
 
-    /** Computes and sends the successors that a thread has not sent yet, until it is done or must give up. */
     private void sendRemainingSuccessors(int threadNumber) {
         SliceThread thread = threads.get(threadNumber);
         while (!checkWhetherToGiveUp() && thread.outbox.hasNext()) {
@@ -145,9 +120,7 @@ public final class Search {
         }
     }
 
-    /**
-     * Looks for an interrupt and at the memory limit, and sets {@link #stopReason}. After a violation, neither counts.
-     */
+    /** After a violation, neither an interrupt nor the memory limit counts. */
     private boolean checkWhetherToGiveUp() {
         if (foundViolation) {
             return false;
@@ -183,37 +156,30 @@ public final class Search {
                 threads.stream().map(thread -> thread.slice.summary()).toList());
     }
 
-    /** Looks up the parent link of the state that has this {@link StatePosition} in this level. */
     private ParentLookup.ParentLink parentLinkOf(int level, long position) {
         SliceThread owner = threads.get(Slice.ownerOfPosition(position, threads.size(), PARTITIONS));
         return Slice.findParentLink(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
     }
 
-    /** The data of one thread. The other threads only add to its inbox. */
+    /** The other threads only add to the inbox. */
     private static final class SliceThread {
-        /** The algorithm of both phases, which Spark runs too. This class holds the data that it works on. */
+        /** The algorithm of both phases, which Spark runs too. */
         private final SliceWorker worker;
 
-        /** A cache of the states that this thread has sent, which saves sending them again. */
         private final SentKeys sent;
 
-        /**
-         * The received messages. They are sorted by their address, that is, by the position of the states that they
-         * were computed from. So the result does not depend on the timing of the threads.
-         */
+        /** Sorted by address, so that the result does not depend on the timing of the threads. */
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
 
-        /** The encoded parent links, by level and partition. A slice itself keeps only those of its frontier. */
+        /** Indexed by level and partition. A slice itself keeps only the links of its frontier. */
         private final List<byte[][]> linksByLevel = new ArrayList<>();
 
-        /** The messages still to be sent. This iterator computes the successors in them on demand. */
+        /** Computes the successors on demand. */
         private Iterator<ShuffleMessage> outbox = Collections.emptyIterator();
 
-        /** This thread's visited states and frontier. Each level replaces the slice. */
         private Slice slice;
 
-        /** The memory taken by the links of the levels before the current slice. */
         private long olderLinkBytes;
 
         SliceThread(SliceWorker worker, int number) {
@@ -230,7 +196,6 @@ public final class Search {
             return slice.bytes() + olderLinkBytes;
         }
 
-        /** Builds the next slice from the messages in the inbox. */
         void accept() {
             for (byte[] links : slice.links()) {
                 olderLinkBytes += links.length;
@@ -239,7 +204,7 @@ public final class Search {
             linksByLevel.add(slice.links());
         }
 
-        /** An iterator that removes each message from the inbox, so that its memory is freed as soon as it is read. */
+        /** Removes each message, so that its memory is freed as soon as it is read. */
         private Iterator<ShuffleMessage> drainInbox() {
             int messageCount = inbox.size();
             return Stream.generate(inbox::remove).limit(messageCount).iterator();

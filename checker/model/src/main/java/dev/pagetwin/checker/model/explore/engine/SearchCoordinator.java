@@ -5,41 +5,30 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Keeps the totals of a breadth-first search, and decides when the search ends. The states are divided among workers,
- * which are threads or Apache Spark tasks. After each level, this class adds up a summary from each worker's
- * {@link Slice}, its share of the states. At the end it builds the result. If a property is violated, the result has a
- * trace: the steps that lead to the violation.
- *
- * <p>A <em>bad state</em> or <em>bad step</em> violates a safety property, and ends the search after the current level.
- * A <em>stall</em> is a state that cannot make progress, as in a deadlock. It does not end the search, and is reported
- * only if no bad state or step is found.
+ * Adds up the workers' {@link Slice}s after each level, and builds the result. A bad state or step ends the search
+ * after the current level. A stall, such as a deadlock, does not, and is reported only if neither is found.
  */
 public final class SearchCoordinator {
     private final Model model;
     private final ProgressListener listener;
     private final SearchTotals totals;
 
-    /** The statistics of the level that is being added up. */
     private final LevelCounts levelCounts;
 
     private final FirstViolations violations = new FirstViolations();
     private final long startNanos = System.nanoTime();
 
-    /** Whether the last level has found new states, and no bad state or step. */
     private boolean canExpandFurther;
 
     /** The level that the workers have expanded last; -1 if they have only received the initial states. */
     private int expandedLevel;
 
-    /** The number of states that wait to be expanded. */
     private long frontierSize;
 
     private @Nullable Stall firstStall;
 
-    /** Where a stall was found: its level, and its {@link StatePosition} there. */
     private record Stall(int level, long position) {}
 
-    /** Creates the coordinator for a new search. */
     public SearchCoordinator(Model model, ProgressListener listener) {
         this.model = model;
         this.listener = listener;
@@ -48,24 +37,19 @@ public final class SearchCoordinator {
                 new LevelCounts(model.actions().size(), model.counters().size());
     }
 
-    /** The level that is expanded next. */
     public int levelToExpand() {
         return totals.depth();
     }
 
-    /** The number of states in the level that is expanded next. */
     public long frontierSize() {
         return frontierSize;
     }
 
-    /** Whether the search goes on: states remain, no bad state or step was found, and there are not too many states. */
     public boolean shouldContinue() {
         return canExpandFurther && totals.distinctStates() <= model.maxStates();
     }
 
-    /**
-     * Adds up the {@link Slice#summary} of each slice. Call it once for the initial states, and then after each level.
-     */
+    /** Call it once for the initial states, and then after each level. */
     public void addLevel(List<long[]> encodedSummaries) {
         // Level 0 holds the initial states. In the first call the totals have no level yet, so their depth is -1.
         expandedLevel = totals.depth();
@@ -90,7 +74,7 @@ public final class SearchCoordinator {
     }
 
     private void addToTotals(List<Slice.Summary> summaries) {
-        // A new state is counted for the action (operation of the model) that has led to it. Initial states have none.
+        // Initial states have no action to be counted for.
         boolean areInitialStates = expandedLevel < 0;
         if (!areInitialStates) {
             for (Slice.Summary summary : summaries) {
@@ -104,7 +88,6 @@ public final class SearchCoordinator {
         levelCounts.clear();
     }
 
-    /** Tells the listener how far the search is, and how much memory it uses. */
     void reportProgress(long bytesInUse) {
         if (listener == ProgressListener.NONE) {
             return;
@@ -120,11 +103,7 @@ public final class SearchCoordinator {
                 RemainingStatesForecast.remainingStates(totals.levels())));
     }
 
-    /**
-     * The search result. Call once {@link #shouldContinue} is false.
-     *
-     * @param parents tells from which state each state was reached, which is needed for a trace
-     */
+    /** Call once {@link #shouldContinue} is false. */
     public SearchResult buildResult(ParentLookup parents) {
         if (violations.hasBadStateOrStep()) {
             return violated(new TraceRebuilder(model, parents).traceBadStateOrStep(violations, expandedLevel));
@@ -137,7 +116,6 @@ public final class SearchCoordinator {
         return firstStallOrElse(exhausted(), parents);
     }
 
-    /** Returns the first stall as a violation, if a finished level contains one. If not, returns {@code otherwise}. */
     SearchResult firstStallOrElse(SearchResult otherwise, ParentLookup parents) {
         Stall stall = firstStall;
         if (stall == null) {
@@ -154,7 +132,6 @@ public final class SearchCoordinator {
         return SearchResult.of(model, totals, SearchResult.Status.VIOLATED, violation, /* reason= */ null);
     }
 
-    /** The result of a search that ends early, with the counts of its finished levels. */
     SearchResult incomplete(String reason) {
         return SearchResult.of(model, totals, SearchResult.Status.INCOMPLETE, /* violation= */ null, reason);
     }

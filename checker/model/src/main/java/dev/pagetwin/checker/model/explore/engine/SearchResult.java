@@ -6,19 +6,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of a breadth-first search of all states of a model. The counts include only the levels of the search that
- * were finished. A <em>transition</em> is a step from a state to a successor, and its <em>action</em> is the operation
- * that it runs.
+ * The result of a breadth-first search. The counts include only the finished levels.
  *
  * @param distinctStates the number of distinct states found, including the successors of the last finished level
- * @param transitions the number of transitions taken
- * @param newStatesByDepth the number of new states at each depth
- * @param actions how often each action was used
  * @param counters the model's own statistics, in the order of their names in {@link Model#counters()}
- * @param violation the first violation, or null
  * @param reason why the search is incomplete, or null
- * @param collisionOdds the probability that the search missed a state because its hash equals that of another state; 0
- *     if the search compares states exactly
+ * @param collisionOdds the probability that a hash collision hid a state; 0 for exact keys
  */
 public record SearchResult(
         Status status,
@@ -57,7 +50,6 @@ public record SearchResult(
         return Arrays.stream(values).boxed().toList();
     }
 
-    /** How a search ends. */
     public enum Status {
         /** All reachable states were visited without a violation. */
         EXHAUSTED,
@@ -67,21 +59,9 @@ public record SearchResult(
         INCOMPLETE
     }
 
-    /**
-     * A property violation.
-     *
-     * @param property the name of the property
-     * @param trace a shortest sequence of steps that violates the property
-     * @param ofProgress whether the trace ends in a state that cannot make progress, as in a deadlock
-     */
+    /** A violation and a shortest trace. {@code ofProgress} means that its last state cannot make progress. */
     public record Violation(String property, ShortestTrace trace, boolean ofProgress) {}
 
-    /**
-     * How often one action was used.
-     *
-     * @param enabled the number of states in which the action could run
-     * @param taken the number of transitions that ran the action
-     * @param fresh the number of states that were first reached by the action
-     */
+    /** The states that enable an action, its transitions, and the states that it reached first. */
     public record Coverage(String action, long enabled, long taken, long fresh) {}
 }

@@ -4,7 +4,6 @@ import java.util.Arrays;
 
 /** Cumulative statistics of the finished search levels. */
 final class SearchTotals {
-    // Indexed by action: the states in which it was enabled, its transitions, and the states first reached through it.
     final long[] statesEnablingAction;
     final long[] transitionsByAction;
     final long[] newStatesByAction;
@@ -40,7 +39,6 @@ final class SearchTotals {
         return Arrays.stream(levels).sum();
     }
 
-    /** Adds the statistics of a level, summed over all workers. */
     void add(LevelCounts tally) {
         transitions += tally.transitions;
         add(statesEnablingAction, tally.statesEnablingAction);

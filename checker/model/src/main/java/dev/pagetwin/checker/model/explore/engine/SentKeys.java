@@ -3,12 +3,8 @@ package dev.pagetwin.checker.model.explore.engine;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
- * A cache of the states that one worker of a breadth-first search has already sent, so that it need not send them
- * again. A state is identified by its <em>key</em>, one or two longs. The states are divided by their hash into
- * <em>partitions</em>, and the cache has an equal number of slots for each partition. It is direct-mapped: a new key
- * evicts the old key in its slot. Forgetting a key is harmless, because the receiver drops duplicates too.
- *
- * <p>A cache belongs to one search and one {@link Slice}, a worker's share of the states. Not thread-safe.
+ * A direct-mapped cache of the keys that one worker has already sent. Forgetting a key is harmless, because the
+ * receiver drops duplicates too. It belongs to one search and one {@link Slice}. Not thread-safe.
  */
 public final class SentKeys {
     private static final int MIN_SLOT_BITS = 4;
@@ -30,12 +26,10 @@ public final class SentKeys {
     /** Log2 of the number of slots per partition. */
     private int slotBits = MIN_SLOT_BITS;
 
-    /**
-     * The cached keys, partition after partition. Zero marks an empty slot, so a key of zero never counts as cached.
-     */
+    /** Partition after partition. Zero marks an empty slot, so a key of zero never counts as cached. */
     private long[] slots;
 
-    /** The number of keys that have been sent so far. It decides when the cache grows. */
+    /** Decides when the cache grows. */
     private long keysSent;
 
     /** The level of the last {@link #beginLevel}, or -1. */
@@ -49,35 +43,24 @@ public final class SentKeys {
         this.slots = new long[(partitions << slotBits) * keyWords];
     }
 
-    /**
-     * Log2 of the maximum slots per partition, chosen so that the caches of all slices fit in an eighth of the heap.
-     */
     static int maxSlotBitsForHeap(int slices, int keyWords, int partitions) {
         long words = Math.min(MAX_WORDS, Runtime.getRuntime().maxMemory() / Long.BYTES / HEAP_DIVISOR / slices);
         long slotsPerPartition = Math.max(1, words / keyWords / partitions);
-        // Log2, rounded down.
         return Long.numberOfTrailingZeros(Long.highestOneBit(slotsPerPartition));
     }
 
-    /** The number of the slice that this cache belongs to. */
     public int sliceNumber() {
         return sliceNumber;
     }
 
     /**
-     * Whether this cache may be used to expand the given level of the search: only if all its keys were sent at lower
-     * levels. A new cache is always usable.
-     *
-     * <p>This matters on Apache Spark, which may lose a worker's messages and make the worker repeat a level. Say the
-     * messages of level 5 are lost. The cache still lists their keys as sent. If the worker used it again, it would
-     * skip those states, and they would never arrive. Keys from level 4 are safe to skip, because level 5 starts only
-     * after all messages of level 4 have arrived.
+     * Spark may lose a worker's messages and repeat the level. A cache that lists their keys as sent would then skip
+     * those states. Keys of lower levels are safe, because all their messages have arrived.
      */
     public boolean isUsableAtLevel(int level) {
         return highestLevel < level;
     }
 
-    /** Starts caching the keys that a slice sends at this level. */
     void beginLevel(int sendingSlice, int level) {
         if (sendingSlice != sliceNumber || !isUsableAtLevel(level)) {
             String lastUse = "sent by slice " + sliceNumber + " at level " + highestLevel;
@@ -86,7 +69,7 @@ public final class SentKeys {
         highestLevel = level;
     }
 
-    /** Removes the successors that were already sent, and caches the keys of the others. These keep their order. */
+    /** Caches the keys of the successors that remain, which keep their order. */
     void removeAlreadySentFrom(SuccessorBatch successors) {
         // The successors are sorted by partition. Those that are kept move down to close the gaps.
         long[] keys = successors.keys();
@@ -108,12 +91,11 @@ public final class SentKeys {
         }
     }
 
-    /** Adds the key of the successor with this index. Returns false if the cache held it already. */
+    /** Returns false if the cache held the key already. */
     private boolean addKeyOfSuccessor(int partition, long[] keys, int index) {
         return keyWords == 1 ? add(partition, keys[index]) : add(partition, keys[2 * index], keys[2 * index + 1]);
     }
 
-    /** Adds a key of one word. Returns false if the cache held it already. */
     private boolean add(int partition, long key) {
         int slot = firstSlotOf(partition) + slotInPartition(KeyHash.of(key));
         if (slots[slot] == key && key != 0) {
@@ -123,7 +105,6 @@ public final class SentKeys {
         return true;
     }
 
-    /** Adds a key of two words. Returns false if the cache held it already. */
     private boolean add(int partition, long hi, long lo) {
         int slot = firstSlotOf(partition) + slotInPartition(KeyHash.of(hi, lo));
         if (slots[2 * slot] == hi && slots[2 * slot + 1] == lo && (hi | lo) != 0) {
@@ -153,8 +134,7 @@ public final class SentKeys {
         slots = new long[(partitions << slotBits) * keyWords];
         for (int oldSlot = 0; oldSlot < oldSlots.length / keyWords; oldSlot++) {
             int slotInPartition = slotInPartition(KeyHash.ofKeyAt(oldSlots, oldSlot * keyWords, keyWords));
-            // An empty slot holds the key 0, whose hash is 0. Copying it could overwrite a real key, so everything that
-            // would go to slot 0 is left out. That may forget a real key too, which is harmless.
+            // An empty slot has key and hash 0, and could overwrite a real key. So skip slot 0: forgetting is harmless.
             boolean mayBeEmpty = slotInPartition == 0;
             if (!mayBeEmpty) {
                 int partition = oldSlot >>> oldSlotBits;

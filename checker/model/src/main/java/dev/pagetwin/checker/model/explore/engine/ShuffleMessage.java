@@ -7,7 +7,6 @@ package dev.pagetwin.checker.model.explore.engine;
  *
  * @param address the destination slice in the upper bits, the sequence number in the lower; messages must be processed
  *     in address order
- * @param words the message body
  */
 public record ShuffleMessage(long address, long[] words) {
     private static final int SEQUENCE_BITS = 52;
@@ -15,17 +14,14 @@ public record ShuffleMessage(long address, long[] words) {
     /** The sequence number of the {@link SliceReport}, which follows all successors. */
     static final long REPORT_SEQUENCE_NUMBER = (1L << SEQUENCE_BITS) - 1;
 
-    /** The address of a message for a slice, with its sequence number. */
     public static long address(int slice, long sequenceNumber) {
         return (long) slice << SEQUENCE_BITS | sequenceNumber;
     }
 
-    /** The destination slice of an address. */
     public static int slice(long address) {
         return (int) (address >>> SEQUENCE_BITS);
     }
 
-    /** The sequence number of an address. */
     static long sequenceNumber(long address) {
         return address & REPORT_SEQUENCE_NUMBER;
     }

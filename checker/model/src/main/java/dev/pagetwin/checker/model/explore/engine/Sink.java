@@ -6,25 +6,18 @@ public interface Sink {
     void successor(int action, long key);
 
     /**
-     * A successor with its payload, which is copied.
-     *
-     * @param hi the upper half of a fingerprint; ignored if keys are exact
-     * @param lo the lower half of a fingerprint, or the exact key
+     * The payload is copied. {@code hi} and {@code lo} are the halves of a fingerprint, or {@code lo} alone is the
+     * exact key.
      */
     void successor(int action, long hi, long lo, long[] words, int from, int length);
 
-    /** A transition that leads back to the loaded state. */
     void selfLoop(int action);
 
     /** Reports a transition that violates a property, regardless of its target state. */
     void violatingTransition(int action, String property);
 
-    /**
-     * Reports that the loaded state violates a progress property. The search goes on, and gives the first such state as
-     * its result only if it finds no other violation, since that would name the cause more exactly.
-     */
+    /** The search goes on, and reports a stall only without another violation, which would name the cause better. */
     void stateStalls(String property);
 
-    /** Increments one of {@link Model#counters()}. */
     void count(int counter);
 }

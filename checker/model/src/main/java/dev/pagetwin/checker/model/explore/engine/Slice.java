@@ -9,54 +9,37 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One worker's share of a breadth-first search, as it stands between two levels: which states were visited, and which
- * are expanded next (the <em>frontier</em>). The worker is a thread or an Apache Spark task.
- *
- * <p>The states are divided by their hash into <em>partitions</em>. With 64 partitions and 4 slices, slice 1 covers the
- * partitions 16 to 31. Its arrays by partition then have 16 elements, and element 0 is for partition 16.
- *
- * <p>{@link SliceWorker} builds a new slice for each level, and never changes it afterwards, so Spark can recompute a
- * lost slice from the previous one. Spark serializes slices, which is why the fields are plain numbers and arrays.
+ * One worker's visited states and frontier between two levels. It never changes once built, so Spark can recompute a
+ * lost slice from the previous one. Spark serializes it, so the fields are plain numbers and arrays.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
-    /** The index of this slice among all slices of the search. */
     int number;
 
     int firstPartition;
 
-    /**
-     * The keys that identify the visited states. {@code visitedRuns[i]} is the set of keys for one partition, stored as
-     * a few sorted arrays; see {@link SortedRuns}.
-     */
+    /** The {@link SortedRuns} of visited keys, for each partition of this slice. */
     long[][][] visitedRuns = {};
 
-    /**
-     * The frontier, in <em>chunks</em>. {@code chunks[i]} is an array of {@code chunkSizes[i]} encoded states, all of
-     * one partition. The first of them has the {@link StatePosition} {@code chunkPositions[i]}.
-     */
+    /** The frontier: {@code chunkSizes[i]} encoded states of one partition, from {@code chunkPositions[i]} on. */
     long[][] chunks = {};
 
     int[] chunkSizes = {};
     long[] chunkPositions = {};
 
-    /** For each partition, the encoded {@link ParentLinks}: from which state each frontier state was reached. */
+    /** The frontier's encoded {@link ParentLinks}, by partition. */
     byte[][] links = {};
 
-    /** For each action (operation of the model), the number of frontier states that were first reached through it. */
+    /** For each action, the number of frontier states that it reached first. */
     long[] newStatesByAction = {};
 
-    /**
-     * The encoded {@link SliceReport}: the counts and violations from expanding the previous frontier. Empty at the
-     * first level. The coordinator gets it as a part of the {@link #summary}.
-     */
+    /** The encoded {@link SliceReport} from expanding the previous frontier. Empty at the first level. */
     long[] report = {};
 
     /** The serializer needs a constructor without arguments. */
     private Slice() {}
 
-    /** An empty slice that covers {@code partitionCount} partitions, from {@code firstPartition} on. */
     Slice(int number, int firstPartition, int partitionCount, int actionCount) {
         this.number = number;
         this.firstPartition = firstPartition;
@@ -66,7 +49,6 @@ public final class Slice implements Serializable {
         this.newStatesByAction = new long[actionCount];
     }
 
-    /** The memory that the keys, the frontier and the links take, in bytes. */
     long bytes() {
         long bytes = 0;
         for (long[][] partitionRuns : visitedRuns) {
@@ -83,17 +65,12 @@ public final class Slice implements Serializable {
         return bytes;
     }
 
-    /** The index of this slice. */
     public int number() {
         return number;
     }
 
     /**
-     * Splits this slice into {@code factor} smaller ones, so that the search can continue with more slices.
-     * The parts get the visited keys and the frontier, but no statistics or links, since the search has recorded these
-     * already.
-     *
-     * @param factor a divisor of the number of this slice's partitions
+     * {@code factor} must divide the partition count. The parts get no statistics or links: those are recorded already.
      */
     public List<Slice> split(int factor) {
         List<Slice> parts = new ArrayList<>();
@@ -113,7 +90,6 @@ public final class Slice implements Serializable {
         return part;
     }
 
-    /** Takes those chunks of a larger slice's frontier that belong to this slice's partitions. */
     private void takeOwnChunksFrom(Slice whole) {
         int[] ownChunks = IntStream.range(0, whole.chunks.length)
                 .filter(chunk -> owns(whole.partitionOfChunk(chunk)))
@@ -133,7 +109,6 @@ public final class Slice implements Serializable {
         return StatePosition.partitionOf(chunkPositions[chunk]);
     }
 
-    /** The number of partitions that this slice covers. */
     int partitionCount() {
         // There is one array of links for each partition.
         return links.length;
@@ -143,7 +118,6 @@ public final class Slice implements Serializable {
         return partition >= firstPartition && partition < firstPartition + partitionCount();
     }
 
-    /** The number of frontier states in one of this slice's partitions. */
     int frontierSizeOf(int partition) {
         int states = 0;
         for (int chunk = 0; chunk < chunks.length; chunk++) {
@@ -154,17 +128,14 @@ public final class Slice implements Serializable {
         return states;
     }
 
-    /** The parent links of the frontier states, by partition. */
     public byte[][] links() {
         return links;
     }
 
-    /** The number of the slice that owns the state with this {@link StatePosition}, and so holds its link. */
     public static int ownerOfPosition(long position, int totalSlices, int totalPartitions) {
         return PartitionOwners.ownerOfPartition(StatePosition.partitionOf(position), totalSlices, totalPartitions);
     }
 
-    /** Looks up the parent of the state at {@code position}, given the {@link #links} of the slice that owns it. */
     public static ParentLookup.ParentLink findParentLink(
             byte[][] links, long position, int totalSlices, int totalPartitions) {
         int owner = ownerOfPosition(position, totalSlices, totalPartitions);
@@ -179,11 +150,9 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * Reads the array of {@link Slice#summary}. That array holds the size of the frontier, the memory in use,
-     * {@link Slice#newStatesByAction} and {@link Slice#report}, in this order.
+     * The frontier's size, the memory in use, {@link Slice#newStatesByAction} and {@link Slice#report}, in this order.
      */
     record Summary(long[] words, int actionCount) {
-        // The fields of the header, and its length.
         private static final int FRONTIER_SIZE = 0;
         private static final int BYTES = 1;
         private static final int HEADER_WORDS = 2;

@@ -32,7 +32,7 @@ final class SliceReport {
         return words;
     }
 
-    /** Merges the report at offset {@code from}. The slices that hold the initial states have an empty report. */
+    /** The slices that hold the initial states have an empty report. */
     static void decodeAndAdd(long[] words, int from, LevelCounts tally, FirstViolations violations) {
         if (from == words.length) {
             return;

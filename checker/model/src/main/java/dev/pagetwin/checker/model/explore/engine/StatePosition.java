@@ -1,9 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-/**
- * Packs the <em>position</em> of a state into one long. A position identifies a state within one search level: the high
- * bits hold its hash partition, and the low bits its index among the level's states in that partition.
- */
+/** Packs a state's partition (high bits) and its index there within one level (low bits) into a long. */
 final class StatePosition {
     private static final int INDEX_BITS = 40;
 

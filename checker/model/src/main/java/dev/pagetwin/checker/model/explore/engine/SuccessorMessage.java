@@ -3,47 +3,28 @@ package dev.pagetwin.checker.model.explore.engine;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
- * Writes and reads the messages in which the workers of a parallel breadth-first search send each other newly found
- * states, the <em>successors</em>. The sender calls the static {@link #encode}. The receiver creates an instance, which
- * remembers how far it has read. A message with n successors is an array of longs:
- *
- * <ol>
- *   <li>The number n.
- *   <li>n keys, which identify the states.
- *   <li>n origins. An origin packs the index of the successor's parent, and the step from there, into one long.
- *   <li>n payloads, which are the encoded states. They are left out if a state fits into its key. If payloads vary in
- *       length, each is preceded by its length.
- * </ol>
- *
- * <p>The search divides all states into <em>partitions</em> by the hash of their keys. A message is sorted by
- * partition, so the receiver can read one partition after the other.
+ * Writes and reads a message of successors: the count n, n keys, n origins, and n payloads if there are any. Payloads
+ * that vary in length are each preceded by it. It is sorted by partition, so it can be read one at a time.
  */
 final class SuccessorMessage {
     private static final int KEYS_OFFSET = 1;
 
-    /** The length of a key in longs. */
     private final int keyWords;
 
     /** The length of a payload in longs: 0 if there are no payloads, or {@link Model#VARIABLE}. */
     private final int payloadWords;
 
-    /**
-     * A message comes from expanding a run of consecutive states, the parents. This is the {@link StatePosition} of the
-     * first. If it is 200, and a successor's origin has the parent index 3, then that parent has position 203.
-     */
+    /** The {@link StatePosition} to which an origin's parent index is added. */
     private final long firstParentPosition;
 
     private final long[] words;
     private final int count;
     private final int originsOffset;
 
-    /** The index of the next successor to read. */
     private int nextIndex;
 
-    /** The offset of that successor's payload. */
     private int nextPayloadOffset;
 
-    /** Starts to read a message. */
     SuccessorMessage(ShuffleMessage message, Model model) {
         this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
@@ -55,7 +36,6 @@ final class SuccessorMessage {
         this.nextPayloadOffset = originsOffset + count;
     }
 
-    /** Encodes the successors of a batch whose indices are in [from, end). */
     static long[] encode(SuccessorBatch batch, int from, int end, Model model) {
         int keyWords = model.keys().words();
         int payloadWords = model.payloadWords();
@@ -89,11 +69,7 @@ final class SuccessorMessage {
         return payloadWords == Model.VARIABLE ? (int) words[offset] + 1 : payloadWords;
     }
 
-    /**
-     * Adds the next successors to the partition's inbox. Stops at the first successor of another partition.
-     *
-     * @param partitionBits log2 of the number of partitions
-     */
+    /** Stops at the first successor of another partition. */
     void deliverStatesOfPartition(PartitionInbox inbox, int partition, int partitionBits) {
         while (nextIndex < count) {
             int keyOffset = KEYS_OFFSET + nextIndex * keyWords;

@@ -1,13 +1,8 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * Packs the <em>origin</em> of a successor state, which says how the search has reached it, into one long.
- *
- * <ul>
- *   <li>The top 28 bits are the index of the parent state in its chunk, an array of states that are expanded together.
- *   <li>The next 24 bits are the <em>ordinal</em>: 0 for the parent's first successor, and so on.
- *   <li>The low 12 bits are the <em>action</em>: a number for the kind of step that was taken.
- * </ul>
+ * Packs how a successor was reached into a long: the parent's index in its chunk (the top 28 bits), the successor's
+ * ordinal (24 bits), and the action (12 bits).
  */
 final class SuccessorOrigin {
     private static final int ACTION_BITS = 12;

@@ -8,15 +8,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rebuilds the steps that lead to a violation which a breadth-first search has found. The search knows a state by its
- * <em>level</em> (its depth) and its <em>position</em> in that level. It does not keep the states of earlier levels.
- * For each of them it keeps only its key and a link: the parent's position, and the state's <em>ordinal</em>, its index
- * among the parent's successors. So the trace is rebuilt in two passes:
- *
- * <ol>
- *   <li>Follow the links back to an initial state, and collect the ordinals.
- *   <li>Replay forward: expand each state again, and pick the successor with the next ordinal.
- * </ol>
+ * Rebuilds the steps to a violation. The search keeps only keys and parent links, so this follows the links back to
+ * collect the ordinals, and then expands each state again to pick the successor with the next ordinal.
  */
 final class TraceRebuilder {
     private final Replayer replayer;
@@ -27,7 +20,6 @@ final class TraceRebuilder {
         this.parents = parents;
     }
 
-    /** Builds the violation, with its trace, for this level's first bad state, or else its first bad step. */
     SearchResult.Violation traceBadStateOrStep(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
@@ -40,7 +32,6 @@ final class TraceRebuilder {
         return violation(replayer.propertyBrokenByLastStep, trace, /* isStall= */ false);
     }
 
-    /** Builds the violation, with its trace, for a <em>stall</em>: a state that cannot make progress. */
     SearchResult.Violation traceStall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
         return violation(replayer.findPropertyBrokenByStall(), trace, /* isStall= */ true);
@@ -57,9 +48,6 @@ final class TraceRebuilder {
         return ordinals;
     }
 
-    /**
-     * For the ordinals 0, 4, 2: starts at initial state 0, goes to its successor 4, and on to that one's successor 2.
-     */
     private ShortestTrace replay(Deque<Integer> ordinals) {
         long[] initial = replayer.goToInitialState(ordinals.removeFirst());
         List<ShortestTrace.Step> steps = new ArrayList<>();
@@ -78,17 +66,13 @@ final class TraceRebuilder {
         return new SearchResult.Violation(brokenProperty, trace, isStall);
     }
 
-    /**
-     * Walks through the model, one step at a time. An {@link Expander} cannot take a single step: it passes all steps
-     * from a state to a {@link Sink}. So this class is that sink. It counts the steps, and keeps only the wanted one.
-     */
+    /** An {@link Expander} cannot take a single step, so this sink counts them all and keeps only the wanted one. */
     private static final class Replayer implements Sink {
         private static final int NO_ORDINAL = -1;
         private static final int NO_ACTION = -1;
 
         private final Expander expander;
 
-        /** Whether states have a full encoding (payload) beside their key. If not, a state is its key of one long. */
         private final boolean hasPayloads;
 
         private long[] currentState = {};
@@ -101,7 +85,6 @@ final class TraceRebuilder {
 
         private int wantedOrdinal;
 
-        /** The number of steps that the running expansion has passed to this sink, and so the ordinal of the next. */
         private int stepsReceived;
 
         private Replayer(Model model) {
@@ -124,13 +107,11 @@ final class TraceRebuilder {
             return new ShortestTrace.Step(lastAction, ordinal, currentState);
         }
 
-        /** The property that the current state violates, or null. */
         private @Nullable String findPropertyBrokenByState() {
             loadCurrentState();
             return expander.violation();
         }
 
-        /** The property that the current state violates by making no progress, or null. */
         private @Nullable String findPropertyBrokenByStall() {
             // The expander reports a stall only while it expands the state. So expand it, but take none of its steps.
             loadCurrentState();

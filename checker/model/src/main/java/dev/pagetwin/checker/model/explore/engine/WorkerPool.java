@@ -14,19 +14,13 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * A pool of worker threads that includes the calling thread. {@link #run} runs one task on all workers at once, as each
- * phase of a {@link Search} does. {@link #runNumberedTasks} spreads numbered tasks over the workers of a temporary
- * pool.
- */
+/** A pool of worker threads, in which the calling thread is worker 0. */
 public final class WorkerPool implements AutoCloseable {
 
     private final int workers;
 
-    /** Runs all workers but number 0, which the calling thread runs. */
     private final ExecutorService backgroundThreads;
 
-    /** A pool of this many workers. */
     public WorkerPool(int workers) {
         this.workers = workers;
         this.backgroundThreads = Executors.newCachedThreadPool(task -> {
@@ -76,11 +70,9 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Runs the tasks 0 to {@code count - 1} on a new pool. Returns one supplier for each task that ran, in the order of
-     * their numbers. A supplier returns its task's result, or throws what the task threw.
-     *
-     * <p>No further task starts once a task has thrown, or has given a result for which {@code stopsAt} is true. All
-     * tasks with lower numbers still finish, so up to that task the results do not depend on the number of threads.
+     * Runs the tasks 0 to {@code count - 1}, and returns for each that ran a supplier of its result or exception. None
+     * starts after one has thrown or met {@code stopsAt}. All lower numbers still finish, so up to that task the
+     * results do not depend on the number of threads.
      *
      * @param <T> a task's result. To the Checker Framework, {@code extends Object} means that it is never null
      */
@@ -88,7 +80,7 @@ public final class WorkerPool implements AutoCloseable {
             int threads, int count, IntFunction<T> task, Predicate<T> stopsAt) {
         Map<Integer, Supplier<T>> results = new ConcurrentSkipListMap<>();
         AtomicInteger next = new AtomicInteger();
-        // Each worker takes the next unclaimed index. Setting `next` to `count` keeps further tasks from starting.
+        // Setting `next` to `count` keeps further tasks from starting.
         try (WorkerPool pool = new WorkerPool(Math.max(1, Math.min(threads, count)))) {
             pool.run(_ -> {
                 for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {

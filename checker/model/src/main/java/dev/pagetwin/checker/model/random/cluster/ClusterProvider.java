@@ -10,11 +10,7 @@ public interface ClusterProvider {
     /** The engine's name on the command line. */
     String name();
 
-    /**
-     * Connects to the cluster.
-     *
-     * @throws ClusterException if the connection fails
-     */
+    /** @throws ClusterException if the connection fails */
     SearchCluster connect(ClusterOptions terms) throws ClusterException;
 
     /** The engine of that name, or null if it is not on the class path. */

@@ -24,20 +24,8 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Spreads the random testing of the command {@code check} over a cluster. The work comes in <em>batches</em> of random
- * test runs. A {@link RunSchedule} turns a batch into steps for the <em>design</em>, the implementation under test.
- *
- * <ol>
- *   <li>The batches are divided evenly into jobs. {@link Cluster#shards} says how many jobs the cluster wants.
- *   <li>A worker executes its job's batches in order, and stops at the first that fails. It sends back the totals
- *       (such as the numbers of runs and steps) of the batches that passed.
- *   <li>The main process executes the failed batch again, and also the rest of that job. So a failure is found and
- *       reported just as without a cluster.
- * </ol>
- *
- * @param designName tells a worker which design to load
- * @param design the design as the main process has loaded it
- * @param presets the names of the machine configurations to test, as the user gave them
+ * Spreads {@code check}'s batches over a cluster. A worker sends back only the totals of the batches that passed. The
+ * main process executes a failed batch again, so that it is reported just as without a cluster.
  */
 public record ClusterWorkers(Cluster cluster, DesignName designName, Design design, List<String> presets)
         implements BatchWorkers {
@@ -45,25 +33,18 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
 
     private record ScheduleKey(Design design, Compare compare, List<String> presets) {}
 
-    /** The schedules that a worker's JVM has built. They are kept for later jobs, to save building them again. */
+    /** Kept in a worker's JVM, to save building them again for later jobs. */
     private static final Map<ScheduleKey, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
 
-    /**
-     * What a worker sends back.
-     *
-     * @param passed the totals of the job's batches, up to the first that did not pass
-     * @param codeCoverage which of the design's code the worker's JVM has executed so far; null if not measured
-     */
+    /** The totals up to the first batch that did not pass, and the design's coverage, or null if not measured. */
     private record Answer(
             List<RunBatch.BatchTotals> passed, @Nullable Serializable codeCoverage) implements Serializable {}
 
-    /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
         @Override
         public Answer run() {
             Design design = name.design();
             List<RunBatch.BatchTotals> passed = executeUntilFailure(cachedSchedule(design));
-            // The probe observes the design's code while it runs, and so measures its coverage.
             return new Answer(passed, design.probe().exportCoverage());
         }
 
@@ -77,7 +58,6 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
                             SeededBugRun.committed()));
         }
 
-        /** Returns the totals of the batches that have passed. */
         private List<RunBatch.BatchTotals> executeUntilFailure(RunSchedule schedule) {
             Predicate<RandomSearch.FailingRun> anyFailure = _ -> true;
             List<RunBatch.BatchTotals> passed = new ArrayList<>();
@@ -101,14 +81,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
         return BATCHES_PER_JOB * Math.max(1, cluster.shards());
     }
 
-    /**
-     * Runs the jobs on the cluster, and returns one result for each batch, in order. A batch that has not passed on a
-     * worker is executed in the main process when its supplier is called.
-     *
-     * @param wanted accepts the failures that the caller looks for. A batch ends at such a failure. It only records
-     *     other failures, and goes on
-     * @throws UncheckedIOException if the cluster fails
-     */
+    /** @throws UncheckedIOException if the cluster fails */
     @Override
     public List<Supplier<RunBatch.BatchResult>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule) {
@@ -127,7 +100,6 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
         return results;
     }
 
-    /** Divides the batches evenly into jobs of consecutive batches. */
     private List<Job> divideIntoJobs(List<RunBatch> batches) {
         int jobCount = Math.max(1, Math.min(cluster.shards(), batches.size()));
         List<Job> jobs = new ArrayList<>();
@@ -148,7 +120,6 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
         }
     }
 
-    /** One result for each batch of a job: those that passed on the worker, the failed one, and those after it. */
     private List<Supplier<RunBatch.BatchResult>> resultsOfJob(
             Job job, Answer answer, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         List<Supplier<RunBatch.BatchResult>> results = new ArrayList<>();
@@ -171,10 +142,7 @@ public record ClusterWorkers(Cluster cluster, DesignName designName, Design desi
         return new RunBatch.BatchResult(totals, /* unwantedFailures= */ List.of(), /* wantedFailure= */ null);
     }
 
-    /**
-     * Repeats, in the main process, a batch that failed on a worker. Throws if it now passes, because the design is
-     * then not deterministic.
-     */
+    /** Throws if the batch now passes, because the design is then not deterministic. */
     private RunBatch.BatchResult repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         RunBatch.BatchResult result = batch.execute(schedule, wanted);

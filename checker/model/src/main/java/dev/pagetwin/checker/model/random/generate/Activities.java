@@ -14,21 +14,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns an activity into steps. An <em>activity</em> is one whole thing that a process or the kernel does to a folio,
- * such as a read with its page faults, a swap-out or a migration. {@link ActivityRun}, {@link InterruptedRun} and
- * {@link FailingSaves} build their runs from activities. This class finds the page that an activity is about, and
- * leaves the steps to {@link ProcessActivities} or {@link KernelActivities}.
- *
- * <p>{@link #goalOf} returns a {@link Goal}: a function from the current state to the activity's next step. The caller
- * asks for one step at a time, and so can suspend an activity between any two steps. If an activity needs a lock that a
- * suspended activity holds, its goal just yields no more steps. An activity that is impossible in the current state
- * gets a goal without any steps.
- *
- * <p>A process maps half of its address space, called its <em>range</em>. The other half stays free, so that mremap
- * can move the range there. A {@link Machine}, usually named {@code m}, is a state of the specification.
+ * Turns an activity, such as a read with its faults or a swap-out, into a {@link Goal}. The caller asks for one step at
+ * a time, and so can suspend it. A goal that is impossible, or needs a suspended activity's lock, yields no steps. A
+ * process maps half of its address space, its range, so that mremap can move it to the other half.
  */
 final class Activities {
-    /** The kinds of activity. */
     enum Kind {
         READ,
         READ_BYPASSING_SWAP_CACHE,
@@ -40,16 +30,13 @@ final class Activities {
         /** The kernel writes to a page that is writable already. That marks the folio dirty, and not the PTE. */
         GUP_WRITE,
         FORK,
-        /** The process calls mremap. */
         MOVE,
         DISCARD,
-        /** The process calls mprotect. */
         PROTECT,
         SWAP_OUT,
         /** Reclaim writes the folio, but leaves it in the swap cache. */
         WRITE_BACK,
         READAHEAD,
-        /** The kernel removes a folio from the swap cache. */
         FREE_SWAP,
         SWAPOFF,
         MIGRATE,
@@ -59,7 +46,6 @@ final class Activities {
         MIGRATE_AND_UNDO,
         SPLIT;
 
-        /** Whether a process does this activity, rather than the kernel on its own. */
         boolean isOfProcess() {
             return switch (this) {
                 case READ, READ_BYPASSING_SWAP_CACHE, READ_FREEING_SLOT, READ_WHOLE_FOLIO -> true;
@@ -71,11 +57,7 @@ final class Activities {
     }
 
     /**
-     * One activity on one page.
-     *
-     * @param mm the process that acts, or whose page the kernel works on
-     * @param pageFromEnd the page's index, counted backwards: 0 is the last page of the range. Tests prefer a folio's
-     *     last page, because faulty code tends to handle only the first page correctly
+     * One activity on one page. Tests prefer a folio's last page, because faulty code tends to handle only the first.
      */
     record Activity(Kind kind, MmId mm, int pageFromEnd) {
         Activity(Kind kind, MmId mm) {
@@ -83,7 +65,6 @@ final class Activities {
         }
     }
 
-    /** Steps that were taken on the specification alone, and the state after them. */
     record Simulation(List<Op> steps, Machine endState) {}
 
     /**
@@ -97,16 +78,13 @@ final class Activities {
     static final Profile ASYNC_DEVICE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ true, Profile.Device.ASYNC);
 
-    /** The step limit of an activity. It suffices for a folio of four pages, and stops a goal that retries for ever. */
+    /** Enough for a folio of four pages. It stops a goal that retries for ever. */
     static final int MAX_ACTIVITY_STEPS = 24;
 
-    /** The goal of an activity that is impossible in the current state. */
     private static final Goal NO_STEPS = Goal.REACHED;
 
-    /** The number of pages in the largest folio. */
     private final int folioPages;
 
-    /** The number of pages in a process's range. */
     private final int rangePages;
 
     private final ProcessActivities processActivities;
@@ -119,19 +97,15 @@ final class Activities {
         this.kernelActivities = new KernelActivities(bounds);
     }
 
-    /** The number of pages that a process maps. */
     int rangePages() {
         return rangePages;
     }
 
-    /** The activities of a process, for callers that set up a state directly, such as by mapping the range. */
     ProcessActivities processActivities() {
         return processActivities;
     }
 
-    /**
-     * Lists every kind of activity, for each process and each folio of its range. Some may be impossible in this state.
-     */
+    /** Some may be impossible in this state. */
     List<Activity> candidatesIn(Machine m) {
         List<Activity> activities = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
@@ -144,7 +118,6 @@ final class Activities {
         return activities;
     }
 
-    /** Returns the goal of an activity that begins in this state. */
     Goal goalOf(Activity activity, Machine m) {
         MmId mm = activity.mm();
         Va rangeStart = m.alive(mm) ? lowestMappedPage(m, mm) : null;
@@ -162,13 +135,11 @@ final class Activities {
         return processActivities.goalOf(activity.kind(), m, mm, rangeStart, va);
     }
 
-    /** Returns null if the process maps nothing. */
     private static @Nullable Va lowestMappedPage(Machine m, MmId mm) {
-        // vmas() has an entry for each mapped page, and any entry will do.
         return m.mm(mm).vmas().first(_ -> true);
     }
 
-    /** The page that an activity is about. If mremap has moved that page away, the range's first page stands in. */
+    /** If mremap has moved the page away, the range's first page stands in. */
     private Va pageOf(Activity activity, Machine m, Va rangeStart) {
         int indexInRange = rangePages - 1 - activity.pageFromEnd();
         boolean isInAddressSpace = m.bounds().inRange(rangeStart, /* len= */ indexInRange + 1);
@@ -180,15 +151,11 @@ final class Activities {
         return isMapped ? page : rangeStart;
     }
 
-    /** Takes all steps of an activity on the specification alone. */
     Simulation simulateActivity(Activity activity, Machine from) {
         return simulate(goalOf(activity, from), from, MAX_ACTIVITY_STEPS);
     }
 
-    /**
-     * Takes a goal's steps on the specification alone. Stops when the goal has no more steps, after {@code limit}
-     * steps, or after a step that fails.
-     */
+    /** Runs on the specification alone, up to the goal's end, {@code limit} steps, or a step that fails. */
     static Simulation simulate(Goal goal, Machine from, int limit) {
         List<Op> steps = new ArrayList<>();
         Machine m = from;

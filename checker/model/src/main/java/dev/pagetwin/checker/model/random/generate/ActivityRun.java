@@ -21,17 +21,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A random test run that is made of whole {@link Activities}, such as a write, a swap-out or a migration, on a few
- * pages. Some bugs need a long history of one page: say a swap-in, a migration, a failed save of its tags, and then the
- * reuse of its slot. Random single steps seldom produce such a history, but whole activities often do.
- *
- * <p>One activity in four is suspended after a few steps, so that others race with it. In some runs, allocations fail
- * while tags are saved.
+ * A random run of whole {@link Activities} on a few pages. Some bugs need a long history of one page, which random
+ * single steps seldom produce. One activity in four is suspended after a few steps, so that others race with it.
  */
 public final class ActivityRun {
     private static final int ACTIVITIES_PER_RUN = 48;
 
-    /** Every run has reclaim and faults, since they move tags. SWAP_OUT is listed twice to be drawn twice as often. */
+    /** Every run has reclaim and faults, since they move tags. SWAP_OUT is drawn twice as often. */
     private static final List<Kind> KINDS_IN_EVERY_RUN = List.of(Kind.SWAP_OUT, Kind.SWAP_OUT, Kind.READ, Kind.WRITE);
 
     private final LiveRun run;
@@ -39,25 +35,18 @@ public final class ActivityRun {
     private final Bounds bounds;
     private final Activities activities;
 
-    /** Takes the steps that finish unfinished calls. At the end of the run, it also reads back and frees all memory. */
     private final Cleanup cleanup;
 
-    /** The suspended activities. Each is a {@link Goal}, which yields the activity's next step on request. */
     private final List<Goal> suspended = new ArrayList<>();
 
-    /**
-     * The kinds of activity in this run. As in swarm testing, they are a random subset, so that the same few kinds
-     * often act on one page.
-     */
+    /** A random subset, as in swarm testing, so that the same few kinds often act on one page. */
     private final List<Kind> kinds = new ArrayList<>(KINDS_IN_EVERY_RUN);
 
-    /** The page that the last activity was about, counted backwards from the last mapped page. */
     private int pageFromEnd;
 
     /** Out of four steps that save tags, this many get an allocation failure on average. */
     private final int failuresPerFourSaves;
 
-    /** Prepares a run that has just begun, on one of the {@link #presets}. */
     public ActivityRun(LiveRun run, RandomNumbers random) {
         this.run = run;
         this.random = random;
@@ -68,10 +57,6 @@ public final class ActivityRun {
         Stream.of(Kind.values()).filter(_ -> random.oneIn(3)).forEach(kinds::add);
     }
 
-    /**
-     * The machines for such runs that the design (the implementation under test) supports. On each, a process maps
-     * either two private pages, two shmem pages, or a folio of four pages.
-     */
     public static List<Preset> presets(Design design) {
         Bounds privatePages = new Bounds(
                 /* mms= */ 3,
@@ -87,10 +72,8 @@ public final class ActivityRun {
                 .withPages(12)
                 .withSizes(/* newMms= */ 2, /* newVas= */ 8, /* newSlots= */ 8)
                 .withOrder(2);
-        // "Offsets" are the pages of the shmem file.
         Bounds shmemPages = privatePages.withOffsets(2);
-        // The first machine is listed twice, to get twice as many runs. skipReason() is null if the design supports a
-        // machine.
+        // The first machine is listed twice, to get twice as many runs.
         return Stream.of(privatePages, privatePages, asyncSwap, shmemPages, largeFolio)
                 .filter(bounds -> design.skipReason(bounds) == null)
                 .map(ActivityRun::presetWithAllOperations)
@@ -103,7 +86,6 @@ public final class ActivityRun {
                 "whole-calls", "histories of whole calls", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
-    /** Takes all steps, with the cleanup. */
     public void run() {
         RandomRaces.enableIn(run, random);
         MmId firstProcess = MmId.of(0);
@@ -112,7 +94,6 @@ public final class ActivityRun {
         boolean hasLargeFolio = bounds.order() > 0;
         boolean startsUntagged = hasLargeFolio ? random.oneIn(2) : random.oneIn(8);
         run.take(activities.processActivities().mmap(firstProcess, /* mte= */ !startsUntagged));
-        // Write to a random subset of the mapped pages, and enable tags on them.
         for (Va va : bounds.vaIds().subList(0, activities.rangePages())) {
             if (random.nextBoolean()) {
                 run.takeStepsOf(activities.processActivities().write(firstProcess, va));
@@ -152,7 +133,7 @@ public final class ActivityRun {
         }
     }
 
-    /** Draws 1 to 3 steps for a single page. An activity on a large folio is longer, and may get further. */
+    /** 1 to 3 steps for a single page. An activity on a large folio is longer, and may get further. */
     private int drawStepsBeforeSuspension() {
         int folioPages = 1 << bounds.order();
         int maxSteps = 2 + folioPages;
@@ -169,8 +150,7 @@ public final class ActivityRun {
     }
 
     /**
-     * Ends all calls in progress. Unlike resuming, this does not complete the suspended activities. For example, a
-     * half-done swap-out leaves its folio in the swap cache.
+     * Ends all calls, but does not complete the activities: a half-done swap-out leaves its folio in the swap cache.
      */
     private void finishAll() {
         suspended.clear();
@@ -178,10 +158,7 @@ public final class ActivityRun {
         cleanup.endSwapoff();
     }
 
-    /**
-     * Takes at most {@code steps} steps of a goal. Returns true if it stopped at that limit, so that the goal may have
-     * more.
-     */
+    /** Returns true if it stopped at the limit, so that the goal may have more. */
     private boolean takeStepsUpTo(Goal goal, int steps) {
         for (int step = 0; step < steps; step++) {
             Op op = run.isOver() ? null : goal.next(run.machine());
@@ -198,7 +175,6 @@ public final class ActivityRun {
         return true;
     }
 
-    /** Returns the step, sometimes with an allocation failure injected if it saves tags. */
     private Op maybeFailSave(Op op) {
         if (!(op instanceof SavesTags save)) {
             return op;
@@ -207,8 +183,7 @@ public final class ActivityRun {
         if (!injectsFailure) {
             return op;
         }
-        // A loose comparison, such as Compare.REFINEMENT, lets the design allocate in its own way. Then the failure may
-        // hit a random one of the step's allocations.
+        // A loose comparison lets the design allocate in its own way, so any of its allocations may fail.
         boolean failsRandomAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
         Op.Alloc failure = failsRandomAllocation ? RandomGoals.SaveFailures.draw(bounds, random) : Op.Alloc.FAILS;
         Op failingStep = save.withTagalloc(failure);

@@ -30,13 +30,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
- * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it, such as mprotect. At
- * every PTE write of these calls, a {@link FailingRaceFinder} tries a racing hardware access. Random races would
- * seldom find such a bug, because it may need one particular access to one PTE out of 16.
+ * Tries a racing hardware access at every PTE write of fixed calls on a clean, old folio of two contpte blocks. Random
+ * races would seldom find such a bug, because it may need one particular access to one PTE out of 16.
  *
- * @param preset the size of the machine, and the operations that are allowed
- * @param calls the first step of each call. The run adds the remaining steps of a call before it begins the next
+ * @param calls the first step of each call, which is finished before the next begins
  */
 public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final MmId MM = MmId.of(0);
@@ -48,11 +45,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final int LOWEST_BBM_LEVEL = 0;
     private static final int HIGHEST_BBM_LEVEL = Cpu.BBM_WITHOUT_ABORTS;
 
-    /**
-     * Lists the runs for each given CPU whose hardware sets the dirty bit. The runs with blocks of 2 PTEs come first.
-     * Blocks of 16 cost more, so they are used only on CPUs with the lowest or the highest level of support for
-     * break-before-make (Arm's FEAT_BBM).
-     */
+    /** Blocks of 16 PTEs cost more, so they are used only on CPUs with the lowest or highest FEAT_BBM level. */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
         for (int ptesPerBlock : List.of(2, PTES_PER_REAL_BLOCK)) {
@@ -69,12 +62,11 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         return runs;
     }
 
-    /** The order of a folio of two blocks. */
     private static int folioOrder(int ptesPerBlock) {
         return Integer.numberOfTrailingZeros(2 * ptesPerBlock);
     }
 
-    /** A machine with room for two folios. One more virtual page lets mremap move the folio to an unaligned address. */
+    /** Room for two folios. One more virtual page lets mremap move the folio to an unaligned address. */
     private static Preset preset(int ptesPerBlock) {
         Bounds bounds = new Bounds(
                         /* mms= */ 2,
@@ -87,15 +79,11 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         Profile.DEFAULT)
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
-        // Allow all operations, also the optional ones.
         return new Preset(
                 "clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
-    /**
-     * One list of calls for each run. Together they apply the kernel's PTE helpers to a single PTE, to whole blocks,
-     * and to a range with a partial block at each end.
-     */
+    /** Together the calls apply the PTE helpers to one PTE, to whole blocks, and to partial blocks at both ends. */
     private static List<List<Op>> callsOfEachRun(int ptesPerBlock) {
         int pages = 2 * ptesPerBlock;
         Va second = Va.of(1);
@@ -128,9 +116,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     }
 
     /**
-     * Shares all pages except {@code exclusive} with a child, and then makes the folio read-only and writable again.
-     * The shared pages are copy-on-write, so only the PTE of {@code exclusive} may become writable. mprotect therefore
-     * has to commit one batch of PTEs in several parts.
+     * Only the PTE of {@code exclusive} may become writable again, so mprotect has to commit one batch in several
+     * parts.
      */
     private static List<Op> protectPartlyShared(Va exclusive, int pages) {
         List<Op> calls = new ArrayList<>(List.of(
@@ -147,7 +134,6 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 .toList();
     }
 
-    /** Takes all steps of this run. The last steps are the cleanup, which reads back and frees all memory. */
     public void run(LiveRun run, FailingRaceFinder raceFinder, RandomNumbers random) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
@@ -155,8 +141,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
-        // Before each step, the finder tries all races. If it finds one under which the implementation fails, the run
-        // takes the step with that race, and so fails too.
+        // If the implementation fails under some race, the run takes the step with that race, and so fails too.
         run.withRaces((op, stateBefore) -> raceFinder.withFailingRace(run.ops(), stateBefore, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
@@ -168,10 +153,6 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         cleanup.appendReadBackAndTeardown();
     }
 
-    /**
-     * If the process is in mprotect, mremap or fork, takes that call's step for a whole batch of PTEs. The steps of the
-     * other calls are not enabled, and are skipped.
-     */
     private static void continueWithBatchOfPtes(LiveRun run) {
         run.takeIfEnabled(new Batch.Protect(MM));
         run.takeIfEnabled(new Batch.Move(MM));

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
 public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, MovedFolios {
-    /** The runs for a design. One that needs contpte gets only those that move folios. */
+    /** A design that needs contpte gets only the runs that move folios. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
         runs.addAll(new InterruptedRunSelector(design).select());
@@ -16,7 +16,6 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Move
         return runs;
     }
 
-    /** Says what these runs exhaust. */
     static String describe(List<ExhaustiveRun> runs) {
         long calls = runs.stream().filter(InterruptedRun.class::isInstance).count();
         boolean inPairs =
@@ -37,9 +36,8 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Move
 
     Preset preset();
 
-    /** About how many steps the run takes. The default budget adds these to those of the random runs. */
+    /** The default budget adds these to the steps of the random runs. */
     int expectedSteps();
 
-    /** Takes the steps of every case, each with the cleanup. */
     void run(LiveRun run);
 }

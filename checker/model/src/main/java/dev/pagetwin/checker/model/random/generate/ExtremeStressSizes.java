@@ -11,30 +11,17 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Lists extreme machines for <em>stress runs</em>, which are long random tests that fill and drain memory. Each machine
- * is very large in one way, such as its number of processes or of swap slots. Being large in several ways would be too
- * slow. Most large counts lie a little above a power of two, where tables and fields overflow. A machine with "history"
- * in its name is small, but is run for many steps.
+ * Machines for stress runs that are each very large in one way, since several would be too slow. Most large counts lie
+ * a little above a power of two, where tables and fields overflow. "History" machines are small but run long.
  */
 final class ExtremeStressSizes {
     private ExtremeStressSizes() {}
 
-    /**
-     * Lists the sizes. Each has a name, a machine, the number of pages that the run fills, and the number of
-     * {@code steps} to aim for.
-     *
-     * <p>A machine has {@code mms} processes with {@code vas} virtual pages each, and {@code slots} swap slots.
-     * {@code withPages} sets its number of page frames, {@code withOrder} its largest folio order, and {@code withCont}
-     * the number of PTEs in a contpte block.
-     *
-     * @param scale 1 or 2; multiplies some of the counts
-     */
+    /** {@code scale} is 1 or 2, and multiplies some of the counts. */
     static List<StressSize> generate(RandomNumbers random, int scale) {
         Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
-        // Page table code never looks at tags, so the contpte machines need only a few tags (granules) in each page.
+        // Page table code never looks at tags, so the contpte machines need only a few granules.
         Bounds contpte = base.withGranules(FEW_GRANULES);
-        // These three machines keep their tags in ordinary RAM, which is reserved on demand. That tag storage consists
-        // of `blocks` blocks of `blockPages` pages each.
         Bounds largeTagBlocks = withTagStorage(
                 base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
                 /* blocks= */ 2,
@@ -109,7 +96,6 @@ final class ExtremeStressSizes {
                 stressSizeFor("many-tag-blocks", manyTagBlocks, /* pagesToFill= */ 72, /* steps= */ 100));
     }
 
-    /** The first frame of the data pages whose tags the tag storage holds. */
     private static int randomRegionStart(RandomNumbers random) {
         return random.pick(REGION_STARTS);
     }

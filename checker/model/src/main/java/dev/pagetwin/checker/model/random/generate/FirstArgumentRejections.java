@@ -36,13 +36,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Speeds up the search for a random step that the specification accepts. A <em>step</em> is an operation, such as mmap,
- * with its arguments. A {@link Rejection} is the reason why the specification does not accept a step.
- *
- * <p>Some reasons depend only on the step's first argument, which is an address space or a page. For example, if one
- * mmap is rejected with {@code NO_SUCH_MM}, so is every other mmap in that address space. {@link OpTable} can then skip
- * all those steps. This class lists such reasons. {@code FirstArgumentRejectionsTest} checks for all operations that no
- * valid step is skipped.
+ * The rejections that depend only on a step's first argument, such as {@code NO_SUCH_MM}, so that {@link OpTable} can
+ * skip all steps with that argument. {@code FirstArgumentRejectionsTest} checks that no valid step is skipped.
  */
 final class FirstArgumentRejections {
     /** {@link OpTable} marks each rejected first argument by a bit in a long, so it can track this many values. */
@@ -75,13 +70,8 @@ final class FirstArgumentRejections {
     private FirstArgumentRejections() {}
 
     /**
-     * The reasons that, if they reject this step, also reject every step of the same operation with the same first
-     * argument. This is {@link #forKind}, except for two cases where a simpler step may still succeed:
-     *
-     * <ul>
-     *   <li>If an uneven split or a split into large folios is rejected, a split into single pages may succeed.
-     *   <li>If a fault cannot map a large folio, it may still map one page.
-     * </ul>
+     * {@link #forKind}, except where a simpler step may still succeed: a split into single pages, or a fault of one
+     * page.
      */
     static Set<Rejection> forStep(OpKind kind, Op op) {
         boolean largeSplit = op instanceof Split split && (split.into() > 0 || split.uneven());
@@ -89,7 +79,6 @@ final class FirstArgumentRejections {
         return largeSplit || largeSwapIn ? NONE : forKind(kind);
     }
 
-    /** The reasons that normally depend only on the first argument of this operation. */
     static Set<Rejection> forKind(OpKind kind) {
         Class<?> firstType = kind.args().isEmpty() ? null : kind.args().get(0).type();
         if (firstType == MmId.class) {

@@ -16,32 +16,19 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Draws the steps of random test runs for one {@link Preset}, which is a machine size with a set of allowed operations.
- * An <em>operation</em> ({@link OpKind}) is a kind of step, such as mmap. A <em>step</em> ({@link Op}) is an operation
- * with its arguments.
- *
- * <p>The generator itself only holds the tables of all possible steps, and is thread-safe. Each run gets its own
- * {@link RandomRun}, which does the drawing.
- */
+/** The tables of all steps of one {@link Preset}, from which each {@link RandomRun} draws. Thread-safe. */
 public final class Generator {
     private final Preset preset;
 
-    /** One table for each operation that the preset allows. A table holds the possible values of each argument. */
     private final List<OpTable> tables = new ArrayList<>();
 
     private final Map<OpKind, OpTable> tablesByKind = new HashMap<>();
 
-    /** Creates a generator of all operations of a preset. */
     public Generator(Preset preset) {
         this(preset, arg -> arg.domain(preset.bounds()));
     }
 
-    /**
-     * Creates a generator whose steps take their arguments from given values.
-     *
-     * @param domain returns the possible values of an argument, in a new list that this constructor may change
-     */
+    /** {@code domain} returns an argument's values in a new list, which this constructor may change. */
     Generator(Preset preset, Function<OpKind.Arg, List<@Nullable Object>> domain) {
         this.preset = preset;
         Set<String> restrictedArguments = preset.restrictedArguments();
@@ -65,25 +52,21 @@ public final class Generator {
         }
     }
 
-    /** Whether the preset allows only some values of an argument. It names such arguments in the form "mmap len". */
+    /** The preset names such arguments in the form "mmap len". */
     private static boolean isRestricted(OpKind kind, OpKind.Arg arg, Set<String> restrictedArguments) {
         return !restrictedArguments.isEmpty() && restrictedArguments.contains(kind.name() + " " + arg.name());
     }
 
-    /** Starts a run whose configuration is drawn from the seed. */
     public RandomRun randomRun(long seed) {
         return randomRun(seed, _ -> true);
     }
 
-    /**
-     * Starts a run that draws steps which {@code allowed} accepts. If it finds none, or tests a rejection, it may draw
-     * any step of the preset.
-     */
+    /** If the run finds no allowed step, or tests a rejection, it may draw any step of the preset. */
     RandomRun randomRun(long seed, Predicate<Op> allowed) {
         return new RandomRun(RandomNumbers.of(seed), allowed);
     }
 
-    /** Draws the steps of one run from the state {@code boot}, using only the specification and no implementation. */
+    /** Draws the steps of one run, using only the specification. */
     public List<Op> stepsOnSpecification(Machine boot, long seed) {
         RandomRun randomRun = randomRun(seed);
         List<Op> ops = new ArrayList<>();
@@ -105,20 +88,13 @@ public final class Generator {
         return table != null && table.contains(op);
     }
 
-    /** Whether some process has begun a system call or a page fault of several steps, and has not finished it. */
     private static boolean isAnyProcessInCall(Machine m) {
         return m.mms().any(mm -> mm.call() != null);
     }
 
     /**
-     * The source of steps of one run. Each step is drawn for the current state of the specification, a {@link Machine}.
-     * The steps depend only on the seed and on these states. Not thread-safe.
-     *
-     * <p>Most steps are drawn by weight among those that the specification accepts. But independent steps seldom carry
-     * a page through swap and back. So now and then the run picks a {@link Goal}, such as "swap this folio out", and
-     * takes the goal's steps for a while. It may leave the goal half done.
-     *
-     * <p>A run may also test that the implementation rejects the steps that the specification rejects.
+     * Draws one run's steps, which depend only on the seed and the specification's states. Independent steps seldom
+     * carry a page through swap and back, so now and then it follows a {@link Goal} for a while. Not thread-safe.
      */
     public final class RandomRun {
         private static final int MIN_RUN_LENGTH = 15;
@@ -127,13 +103,10 @@ public final class Generator {
         /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
         private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
 
-        /** The number of steps that {@link #probeRejections} draws. */
         private static final int PROBES_PER_STEP = 16;
 
-        /** In a run that tests rejections, one in so many steps is a {@link #nearMiss}. */
         private static final int NEAR_MISS_ONE_IN = 25;
 
-        /** A {@link #nearMiss} is the best of at most this many random steps. */
         private static final int NEAR_MISS_SAMPLE = 32;
 
         private final RandomNumbers random;
@@ -141,12 +114,10 @@ public final class Generator {
         private final WeightedStepDraw weightedDraw;
         private final int length;
 
-        /** While there is no current goal, one in so many steps picks a new one. */
         private final int stepsPerNewGoal;
 
         private Goal goal = Goal.REACHED;
 
-        /** The number of steps after which the current goal is abandoned. */
         private int goalStepsLeft;
 
         /** Draws the run's own configuration, as in swarm testing, so that runs differ more from each other. */
@@ -167,17 +138,10 @@ public final class Generator {
             this.weightedDraw = new WeightedStepDraw(tables, weights, drawsPerFailure, allowed, goals, random);
         }
 
-        /** How many steps a run from boot should have. */
         public int stepsFromBoot() {
             return length;
         }
 
-        /**
-         * Draws and takes the given number of steps, or fewer if the run ends.
-         *
-         * @param testsRejections whether the implementation must also show that it rejects the steps that the
-         *     specification rejects
-         */
         public void takeSteps(LiveRun run, int steps, boolean testsRejections) {
             // Tell the goals how strict the comparison is, because that limits which failures they may inject.
             goals.limitInjectedFailuresFor(run.twin().comparison());
@@ -191,10 +155,7 @@ public final class Generator {
             }
         }
 
-        /**
-         * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If that finds
-         * no step, returns an arbitrary step of the preset, which may be rejected or not allowed.
-         */
+        /** As a last resort, returns an arbitrary step of the preset, which may be rejected or not allowed. */
         public Op next(Machine m) {
             Op op = continueGoal(m);
             if (op == null && random.oneIn(stepsPerNewGoal)) {
@@ -207,7 +168,6 @@ public final class Generator {
             return op == null ? arbitraryStep() : op;
         }
 
-        /** Returns the next step of the current goal, or null if the goal is over. */
         private @Nullable Op continueGoal(Machine m) {
             if (goalStepsLeft == 0) {
                 return null;
@@ -216,7 +176,6 @@ public final class Generator {
             return goal.next(m);
         }
 
-        /** Picks a new goal. Returns its first step, or null if it has no steps. */
         private @Nullable Op beginNewGoal(Machine m) {
             goal = goals.randomGoal(m);
             int folioPages = 1 << m.bounds().order();
@@ -228,27 +187,21 @@ public final class Generator {
             goalStepsLeft = 0;
         }
 
-        /** Any step of the preset, whether or not the specification accepts it. */
         private Op arbitraryStep() {
             return random.pick(tables).randomStep(random);
         }
 
         // ---- testing rejections
 
-        /** Like {@link #next}, but now and then a {@link #nearMiss}, which is usually rejected. */
         public Op nextOrNearMiss(Machine m) {
             return random.oneIn(NEAR_MISS_ONE_IN) ? nearMiss(m) : next(m);
         }
 
-        /**
-         * Draws a few steps, and returns the one whose rejection ranks highest in {@link RejectionRanks}. The result is
-         * an accepted step only if all the drawn steps are accepted.
-         */
+        /** The best of a few steps by {@link RejectionRanks}. It is an accepted step only if all of them are. */
         private Op nearMiss(Machine m) {
             Op best = arbitraryStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
                 Op op = arbitraryStep();
-                // guard() returns the reason why the step is rejected.
                 if (RejectionRanks.rank(op.guard(m)) > RejectionRanks.rank(best.guard(m))) {
                     best = op;
                 }
@@ -256,10 +209,7 @@ public final class Generator {
             return best;
         }
 
-        /**
-         * Draws random steps, and checks that the implementation rejects those that the specification rejects. Such a
-         * <em>probe</em> is cheaper than a real step, and does not change the state.
-         */
+        /** Probing a rejection is cheaper than a real step, and does not change the state. */
         private void probeRejections(LiveRun run) {
             boolean inCall = isAnyProcessInCall(run.machine());
             for (int i = 0; i < PROBES_PER_STEP; i++) {
@@ -267,10 +217,7 @@ public final class Generator {
             }
         }
 
-        /**
-         * Draws an arbitrary step to probe. While no process is in a call, a step that continues a call is trivially
-         * rejected. To make such steps rarer, the operation is then drawn once more.
-         */
+        /** Outside a call, a step that continues one is trivially rejected, so such an operation is drawn once more. */
         Op drawStepToProbe(boolean inCall) {
             OpTable table = random.pick(tables);
             if (!inCall && table.continuesCall()) {

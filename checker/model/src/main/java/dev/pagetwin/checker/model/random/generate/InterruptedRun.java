@@ -21,72 +21,41 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A run that tries every way to interrupt one activity on one folio, like a model checker that allows a single
- * preemption. Random steps would hit such races only by luck.
- *
- * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted
- * activity is the <em>victim</em>. For each point between two of its steps, and for each other activity that changes
- * the state, there is one <em>case</em>:
- *
- * <ol>
- *   <li>Take the steps from an empty machine to the start state.
- *   <li>Take the victim's steps up to that point.
- *   <li>Take all steps of the other activity, and perhaps of a second one.
- *   <li>Let the victim finish.
- *   <li>Read back and free everything, so that the next case can follow in the same run.
- * </ol>
- *
- * <p>The cases are first planned by simulating them on the specification alone. Then their steps are taken on both
- * models.
- *
- * @param preset the size of the machine, with all operations allowed
- * @param situation the kind of folio and machine, such as a shmem page with a synchronous swap device
- * @param start the state in which the victim begins, with the steps that lead there
- * @param hasDoubleInterruptions whether there are also cases with two interrupting activities in a row
+ * Tries every way to interrupt one activity, the victim, like a model checker that allows a single preemption. Random
+ * steps would hit such races only by luck. There is a case for each point between two of its steps, and each other
+ * activity that changes the state. Cases are planned on the specification alone, and each frees everything.
  */
 record InterruptedRun(
         Preset preset, RaceSituation situation, Start start, Activity victim, boolean hasDoubleInterruptions)
         implements ExhaustiveRun {
     static final MmId FIRST_MM = MmId.of(0);
 
-    // The values for LiveRun.compareEvery: compare the states after each step, or leave those comparisons out.
     private static final int EACH_STEP = 1;
     private static final int NEVER = Integer.MAX_VALUE;
 
-    /**
-     * The kinds of activity that may be the second of two interruptions. These kinds can reuse what the first
-     * interruption has freed, or change what it has mapped.
-     */
+    /** Activities that can reuse what the first interruption has freed, or change what it has mapped. */
     private static final Set<Kind> SECOND_INTERRUPTIONS =
             Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
     private static final Set<Kind> FAULTS =
             Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
 
-    /** The steps of one case from the start state on, of which the first few come before the interruption. */
     private record Case(List<Op> steps, int interruptedAfter) {
         List<Op> stepsBeforeInterruption() {
             return steps.subList(0, interruptedAfter);
         }
 
-        /** The interruption, and then the rest of the victim. */
         List<Op> stepsFromInterruptionOn() {
             return steps.subList(interruptedAfter, steps.size());
         }
     }
 
-    /** Whether the victim is a fault on a page that was just swapped out. */
     boolean interruptsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
     }
 
-    /**
-     * What this run contributes to pairwise testing: each pair of its parameter values, such as {@code [SHMEM, ASYNC]}
-     * or {@code [SHMEM, victim]}. The {@link InterruptedRunSelector} puts these lists into a set, and only ever
-     * compares them.
-     */
+    /** The pairs of parameter values, such as {@code [SHMEM, ASYNC]}, that this run contributes to pairwise testing. */
     List<List<Object>> testedCombinations() {
-        // The history lists the activities that led to the start state.
         List<Object> historyAndVictim = List.of(start.history(), victim);
         List<List<Object>> combinations = new ArrayList<>(situation.coverage().testedPairs(historyAndVictim));
         if (hasDoubleInterruptions) {
@@ -96,10 +65,7 @@ record InterruptedRun(
         return combinations;
     }
 
-    /**
-     * Like {@link #testedCombinations}, but lists triples: the history, the victim, and a property of the situation
-     * that selects a path through the generic mm code, such as shmem.
-     */
+    /** Triples of the history, the victim, and a property that selects a path through core mm, such as shmem. */
     List<List<Object>> testedCodePaths() {
         List<List<Object>> triples = new ArrayList<>();
         for (Object property : situation.coverage().valuesThatSelectCodePaths()) {
@@ -124,7 +90,7 @@ record InterruptedRun(
             boolean isFirstCaseAtThisPoint = testCase.interruptedAfter() > previousPoint;
             previousPoint = testCase.interruptedAfter();
             takeStepsOfCase(run, testCase, isFirstCaseAtThisPoint);
-            // Read all tags back and free everything. The cleanup compares the states only once, at its end.
+            // The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
             cleanup.appendWithSurvivor(/* survivor= */ FIRST_MM);
             // The next case needs an empty machine, so stop if the cleanup has left anything over.
@@ -134,13 +100,9 @@ record InterruptedRun(
         }
     }
 
-    /**
-     * Takes the planned steps. The implementation may make other legal choices than the planning assumed. A planned
-     * step that has become impossible is then skipped.
-     */
+    /** The design may choose otherwise than the plan assumed. A step that has become impossible is then skipped. */
     private void takeStepsOfCase(LiveRun run, Case testCase, boolean isFirstCaseAtThisPoint) {
-        // All cases that interrupt the victim at the same point begin with the same steps. Comparing the states of the
-        // two models is costly, so these shared steps are compared only once.
+        // Comparing states is costly, so the steps that several cases share are compared only once.
         run.compareEvery(isFirstCaseAtThisPoint ? EACH_STEP : NEVER);
         start.steps().forEach(run::takeIfEnabled);
         testCase.stepsBeforeInterruption().forEach(run::takeIfEnabled);
@@ -149,11 +111,7 @@ record InterruptedRun(
         testCase.stepsFromInterruptionOn().forEach(run::takeIfEnabled);
     }
 
-    /**
-     * On some machines, the frames for tags may hold ordinary data while no tags need them. To test that, the cleanup
-     * stores data in some frames of each block of tag storage. This class makes it use the frames that the situation
-     * names, instead of always the first.
-     */
+    /** Makes the cleanup put data into the frames of a block that the situation names, instead of always the first. */
     private static final class GoalsWithDataInTagStorage extends KernelGoals {
         private final List<Integer> frameIndexes;
 
@@ -187,7 +145,6 @@ record InterruptedRun(
         return cases;
     }
 
-    /** Lists the ways to interrupt the suspended victim, each as the steps of one activity or of two in a row. */
     private Set<List<Op>> listInterruptions(Activities activities, Machine suspended, Op nextVictimStep) {
         Set<List<Op>> interruptions = new LinkedHashSet<>();
         for (Activity activity : activities.candidatesIn(suspended)) {
@@ -209,7 +166,6 @@ record InterruptedRun(
         return interruptions;
     }
 
-    /** For each second activity that changes something, lists the steps of {@code first} followed by its own. */
     private static List<List<Op>> extendBySecondActivity(Activities activities, Simulation first) {
         List<List<Op>> interruptions = new ArrayList<>();
         for (Activity activity : activities.candidatesIn(first.endState())) {
@@ -226,7 +182,6 @@ record InterruptedRun(
         return interruptions;
     }
 
-    /** Suspends the victim after some steps, takes the steps of the interruption, and resumes the victim. */
     private Case planCase(Activities activities, int interruptedAfter, List<Op> interruption) {
         // A goal yields the victim's next step in any state, so it can go on after the interruption.
         Goal victimGoal = activities.goalOf(victim, start.state());

@@ -26,28 +26,14 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Supplies the steps of the {@link Activities} that the kernel performs on its own: swap-out, writeback, readahead,
- * swapoff, migration and splitting a folio. A folio is named by its first frame, {@code head}.
- *
- * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes the current state of the
- * specification, and returns the next step, or null at the end. The superclass supplies common goals, such as
- * {@code swapOut} and {@code unuse}, and most of these building blocks:
- *
- * <ul>
- *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
- *   <li>{@code goalOfOneStep(x, y)} takes a single step: x if that is possible, and else y.
- *   <li>{@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
- *   <li>{@code withFreeFrames} finds free frames, and builds a step that uses them.
- * </ul>
- *
- * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
+ * The {@link Activities} that the kernel performs on its own. The goals reuse a freed frame or slot at once, so that a
+ * stale reference to it has a visible effect.
  */
 final class KernelActivities extends KernelGoals {
     KernelActivities(Bounds bounds) {
         super(bounds, /* allowed= */ _ -> true);
     }
 
-    /** The goal of the kernel's activity on the folio or swap slot behind an address. */
     Goal goalOf(Kind kind, Machine m, MmId mm, Va va) {
         if (kind == Kind.SWAPOFF) {
             return swapoffAndOn(m, mm, va);
@@ -76,7 +62,6 @@ final class KernelActivities extends KernelGoals {
         };
     }
 
-    /** The frame that holds the page of an address, in the swap cache, the page cache or a PTE; null if none does. */
     private static @Nullable Pfn pageAt(Machine m, MmId mm, Va va) {
         SlotId slot = slotAt(m, mm, va);
         if (slot != null) {
@@ -89,16 +74,11 @@ final class KernelActivities extends KernelGoals {
 
     // ---- swap
 
-    /** Reads a slot into the swap cache. */
     private Goal readahead(SlotId slot) {
         Goal read = m -> withFreeFrames(m, /* order= */ 0, frame -> new Readahead(slot, frame));
         return read.once();
     }
 
-    /**
-     * Swaps a folio out, and puts it back if it cannot be freed. {@code Reclaim} has the steps for private memory, and
-     * {@code Pageout} has the steps for shmem.
-     */
     private Goal swapOutOrPutBack(Pfn head) {
         return swapOut(head).then(goalOfOneStep(new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
@@ -117,7 +97,6 @@ final class KernelActivities extends KernelGoals {
         return !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
     }
 
-    /** If the page has a swap slot: begins or continues a swapoff, brings the page back, and turns swap on again. */
     private Goal swapoffAndOn(Machine m, MmId mm, Va va) {
         if (slotAt(m, mm, va) == null) {
             return Goal.REACHED;
@@ -132,7 +111,6 @@ final class KernelActivities extends KernelGoals {
                 .then(goalOfOneStep(new Swapon(device)));
     }
 
-    /** The step for the first folio that can leave the swap cache, or null if there is none. */
     private @Nullable Op stepToRemoveAnyFolioFromSwapCache(Machine m) {
         Op[] removals = m.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
         return firstPossible(m, removals);
@@ -140,9 +118,7 @@ final class KernelActivities extends KernelGoals {
 
     // ---- migration and splitting
 
-    /** Isolates a folio, replaces its PTEs by migration entries, follows {@code work}, and maps the folio again. */
     private Goal whileUnmapped(Pfn head, Goal work) {
-        // This goal takes one Unmap step for each PTE that maps the folio.
         Goal unmapEverywhere = m -> firstPossibleAtMappings(m, head, Migrate.Unmap::new);
         return goalOfOneStep(new Migrate.Isolate(head))
                 .then(unmapEverywhere)
@@ -150,19 +126,16 @@ final class KernelActivities extends KernelGoals {
                 .then(this::stepToEndMigration);
     }
 
-    /** The one step of a migration that allocates the destination and copies the folio to it. */
     private Goal allocateAndCopy(Pfn head, int order) {
         Goal copy = m -> withFreeFrames(m, order, destination -> new Migrate.Copy(head, destination));
         return copy.once();
     }
 
-    /** A migration that gives up after the copy. */
     private Goal migrateAndUndo(Pfn head, int order) {
         Goal undo = goalOfOneStep(new Migrate.Undo(head));
         return whileUnmapped(head, allocateAndCopy(head, order).then(undo));
     }
 
-    /** A migration that isolates the folio and allocates its destination, before it unmaps and copies the folio. */
     private Goal migrateAllocatingFirst(Pfn head, int order) {
         Goal allocate = m -> withFreeFrames(m, order, destination -> new MigrateAlloc(head, destination));
         Goal copy = m -> stepToCopyToAllocatedFolio(m, head);
@@ -170,7 +143,6 @@ final class KernelActivities extends KernelGoals {
         return goalOfOneStep(new Migrate.Isolate(head)).then(allocate.once()).then(whileUnmapped(head, copy));
     }
 
-    /** Null unless the folio has a destination already, and can be copied now. */
     private @Nullable Op stepToCopyToAllocatedFolio(Machine m, Pfn head) {
         if (m.free(head) || !m.folio(head).awaitsCopy()) {
             return null;
@@ -179,12 +151,11 @@ final class KernelActivities extends KernelGoals {
     }
 
     private Goal splitIntoPages(Pfn head) {
-        // An even split into folios of order 0. No other task holds a reference (busy), so the split can succeed.
+        // No other task holds a reference, so the split can succeed.
         Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
         return whileUnmapped(head, goalOfOneStep(split));
     }
 
-    /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */
     private @Nullable Op stepToEndMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
             Op step = m.folio(head).lock() == FolioLock.MIGRATION ? stepTowardsUnlocking(m, head) : null;

@@ -18,12 +18,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A small set of addresses, lengths, frames, slots and file offsets around one address of a large machine.
- * {@link StressRun} draws the arguments of its random steps from these. Steps with arguments from the whole machine
- * would hardly ever touch the same page.
+ * A few addresses, frames, slots and offsets around one address of a large machine. Steps with arguments from the whole
+ * machine would hardly ever touch the same page.
  */
 final class Neighbourhood {
-    /** The number of random frames, and also of random slots, in a neighbourhood. */
     private static final int RANDOM_FRAMES_AND_SLOTS = 2;
 
     private final Bounds bounds;
@@ -37,11 +35,7 @@ final class Neighbourhood {
         this.bounds = bounds;
     }
 
-    /**
-     * Collects the centre, the first and last address of its contpte block, the first address of the next block, and
-     * the first address of a random block. Also collects the frames, slots and offsets that these addresses map. Adds a
-     * few random frames and slots, since steps that allocate need free ones.
-     */
+    /** Includes the ends of the centre's contpte block, and a few random frames and slots for steps that allocate. */
     static Neighbourhood around(Machine m, Va centre, RandomNumbers random) {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
@@ -52,7 +46,6 @@ final class Neighbourhood {
         int nextBlockStart = blockStart + blockPages;
         int randomBlockStart = alignDown(random.nextInt(addressSpacePages), blockPages);
         for (int va : List.of(centre.index(), blockStart, nextBlockStart - 1, nextBlockStart, randomBlockStart)) {
-            // Wrap around at the end of the address space.
             near.add(m, Va.of(va % addressSpacePages));
         }
         for (int length : List.of(1, blockPages, 2 * blockPages, 1 + random.nextInt(2 * blockPages))) {
@@ -63,19 +56,17 @@ final class Neighbourhood {
             near.frames.add(Pfn.of(alignDown(random.nextInt(bounds.pages()), folioPages)));
             near.slots.add(SlotId.of(alignDown(random.nextInt(bounds.slots()), folioPages)));
         }
-        // A machine may have regions of frames that hold the tags of other frames. Add one frame of each such region.
         for (Region region : bounds.regions()) {
             near.frames.add(Pfn.of(region.tagStart() + random.nextInt(region.tagPages())));
         }
         return near;
     }
 
-    /** Rounds down to a multiple of {@code alignment}, a power of two. */
+    /** {@code alignment} must be a power of two. */
     private static int alignDown(int value, int alignment) {
         return value & -alignment;
     }
 
-    /** Adds an address, and the folio, swap slot and file offset that it maps in each process. */
     private void add(Machine m, Va va) {
         addresses.add(va);
         for (MmId mm : m.mms().keys()) {
@@ -94,10 +85,7 @@ final class Neighbourhood {
         }
     }
 
-    /**
-     * The values from which an argument of a step is drawn, in a new list. If this class does not collect the
-     * argument's type (a boolean, for example), the list has every value that is possible on the machine.
-     */
+    /** A new list. For a type that this class does not collect, it has every value that the machine allows. */
     List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         boolean isLength = arg.name().equals("len") || arg.name().equals("size");
         Map<Class<?>, Set<? extends Object>> valuesByType =

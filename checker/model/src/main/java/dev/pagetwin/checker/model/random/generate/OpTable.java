@@ -12,40 +12,27 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A table of all steps of one operation, such as mmap, from which a {@link Generator} draws at random. A <em>step</em>
- * is the operation with a value for each argument. A step is <em>enabled</em> if the specification accepts it in the
- * current state. Thread-safe.
- *
- * <p>The steps are numbered, and a step is built when it is first drawn. So a table costs little however many steps it
- * has.
- *
- * <p><em>Content</em> arguments, such as the tag to store, have no influence on whether a step is enabled. So steps
- * that differ only in content share a number, and the content is drawn only once an enabled step has been found.
+ * All steps of one operation, numbered and built on first use, so that a table costs little however large it is.
+ * Content arguments, such as the tag to store, do not affect whether a step is enabled. So they do not count in the
+ * number, and are drawn only for an enabled step. Thread-safe.
  */
 final class OpTable {
-    /** The names of the content arguments. */
     private static final Set<String> CONTENT_ARGUMENTS = Set.of("data", "tag", "granule", "granules", "objects");
 
     /** The most steps that {@link #findEnabledStep} looks at, including those that it skips. */
     private static final int MAX_TRIES = 24;
 
-    /**
-     * A search advances by this many steps, and wraps around. The stride is a large prime that shares no factor with
-     * the number of steps, so the search visits no step twice.
-     */
+    /** A large prime that shares no factor with the number of steps, so that a search visits no step twice. */
     private static final long STRIDE = 1_000_003;
 
     private final OpKind kind;
 
-    /** The possible values of each argument. */
     private final List<List<@Nullable Object>> values;
 
     private final NumberedSteps steps;
 
-    /** The reasons for rejecting a step that usually depend on its first argument alone, such as "no such process". */
     private final Set<Rejection> firstArgumentRejections;
 
-    /** Whether some argument can inject a failure, such as a failed allocation. */
     private final boolean canInjectFailure;
 
     private final boolean continuesCall;
@@ -65,12 +52,11 @@ final class OpTable {
         return kind;
     }
 
-    /** Whether the operation continues a system call or page fault that an earlier step has begun. */
     boolean continuesCall() {
         return continuesCall;
     }
 
-    /** Whether the table has this step, which must belong to the table's operation. */
+    /** The step must belong to the table's operation. */
     boolean contains(Op op) {
         for (int i = 0; i < values.size(); i++) {
             Object value = kind.args().get(i).of(op);
@@ -81,23 +67,17 @@ final class OpTable {
         return true;
     }
 
-    /** A random step, enabled or not. Each content argument has its first value. */
+    /** A random step, enabled or not, in which each content argument has its first value. */
     Op randomStep(RandomNumbers random) {
         return steps.get(random.nextInt(steps.count));
     }
 
     /**
-     * Searches a random sample of the table for a step that is enabled in state {@code m}, and that {@code allowed}
-     * accepts. Returns null if the sample has none.
-     *
-     * <p>The search learns from rejections. If one step is rejected because process B does not exist, B is <em>ruled
-     * out</em> as the first argument, and the search skips all other steps of B.
-     *
-     * @param mayFail whether the step may inject a failure, such as a failed allocation
+     * Searches a random sample, and skips the first arguments that a rejection has ruled out. Null if it finds none.
      */
     @Nullable
     Op findEnabledStep(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
-        // The ruled-out values of the first argument. A long serves as the set, so that the search allocates none.
+        // A long serves as the set, so that the search allocates none.
         long ruledOut = 0;
         int number = random.nextInt(steps.count);
         int tries = Math.min(steps.count, MAX_TRIES);
@@ -143,21 +123,16 @@ final class OpTable {
         return (set & (1L << steps.indexOfFirstArgument(stepNumber))) != 0;
     }
 
-    /** If a long has too few bits for the values, the set stays empty. The search then skips no step. */
+    /** If a long has too few bits for the values, the set stays empty, and the search skips no step. */
     private long plusFirstArgumentOf(long set, int stepNumber) {
         boolean fitsInLong = steps.valuesOfFirstArgument() <= FirstArgumentRejections.MAX_VALUES;
         return fitsInLong ? set | (1L << steps.indexOfFirstArgument(stepNumber)) : set;
     }
 
-    /**
-     * Numbers the steps in a mixed radix, with one digit for each argument and the first argument as the lowest digit.
-     * With 2 processes and 4 addresses, the step with process 1 and address 3 has the number 1 + 2 * 3 = 7.
-     */
+    /** Numbers the steps in a mixed radix, with one digit for each argument, the first the lowest. */
     private static final class NumberedSteps {
-        /** If there are more steps than this, none is cached. */
         private static final int MAX_CACHED = 4096;
 
-        /** The number of steps. */
         final int count;
 
         private final OpKind kind;
@@ -168,10 +143,7 @@ final class OpTable {
 
         private final boolean hasContent;
 
-        /**
-         * The steps built so far, by number. Empty if there are too many steps to cache. Needs no lock: steps are
-         * immutable, so at worst two threads build the same step.
-         */
+        /** Needs no lock: steps are immutable, so at worst two threads build the same step. */
         private final @Nullable Op[] cache;
 
         NumberedSteps(OpKind kind, List<List<@Nullable Object>> values) {
@@ -196,7 +168,6 @@ final class OpTable {
             return radices[0];
         }
 
-        /** Which of its values the first argument has in the step with this number. */
         int indexOfFirstArgument(int number) {
             return number % radices[0];
         }
@@ -223,7 +194,6 @@ final class OpTable {
             return kind.make(arguments);
         }
 
-        /** Returns the step with random values for its content arguments. */
         Op withRandomContent(Op op, RandomNumbers random) {
             if (!hasContent) {
                 return op;

@@ -27,7 +27,6 @@ public record Opening(Preset preset, List<Op> ops) {
     private static final Va START = Va.of(0);
     private static final int MAX_SCATTERED_PAGES = 6;
 
-    /** The machine of {@link #scatteredPages}. */
     public static final Bounds SCATTERED = machine(/* vas= */ 12, /* frames= */ 20, /* slots= */ 16);
 
     private static Bounds machine(int vas, int frames, int slots) {
@@ -35,7 +34,6 @@ public record Opening(Preset preset, List<Op> ops) {
                 /* mms= */ 2, vas, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT);
     }
 
-    /** An opening after which every operation is enabled. */
     public static Opening on(String name, Bounds bounds, List<Op> ops) {
         return new Opening(
                 new Preset(name, "a relation of sizes or numbers", bounds, Preset.OPTIONAL_PATHS, Set.of()), ops);
@@ -70,15 +68,11 @@ public record Opening(Preset preset, List<Op> ops) {
         return openings;
     }
 
-    /** One of the {@link #movedFolios}, on a machine that is small enough for random steps. */
     public static Opening movedFolio(RandomNumbers random) {
         return random.pick(movedFolios(random.pick(machinesWithBlock(random.pick(List.of(2, 4))))));
     }
 
-    /**
-     * One whole call on a VMA whose frames and slots rise, fall or are scattered. Only some of its pages have tags,
-     * since the others were in swap before it became tagged.
-     */
+    /** Only some pages have tags, since the others were in swap before the VMA became tagged. */
     public static Opening scatteredPages(RandomNumbers random) {
         int pages = 2 + random.nextInt(MAX_SCATTERED_PAGES - 1);
         List<Integer> frames = inSomeOrder(pages, random);
@@ -114,7 +108,6 @@ public record Opening(Preset preset, List<Op> ops) {
                 new Bulk.Munmap(MM, START, pages)));
     }
 
-    /** Numbers that rise, fall or are shuffled, with or without gaps. */
     private static List<Integer> inSomeOrder(int count, RandomNumbers random) {
         int stride = 1 + random.nextInt(2);
         List<Integer> numbers = new ArrayList<>(

@@ -16,21 +16,12 @@ import dev.pagetwin.spec.Bounds;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Lists the machines of medium size for stress runs. A stress run is a long random test that fills the machine's swap,
- * its contpte blocks or its tag storage with pages. A {@link StressSize} holds the machine, the number of pages to
- * fill, and the number of steps to aim for.
- *
- * <p>Each kind of machine has several parameters. A {@link PairwiseTable} combines them, so that any two values of two
- * parameters occur together in some machine.
- */
+/** Machines of medium size for stress runs, in which any two values of two parameters occur together. */
 final class PairwiseStressSizes {
     private static final List<Boolean> NO_OR_YES = List.of(false, true);
 
-    /** A run on a machine with dynamic tag storage fills this many pages, or one folio if that is larger. */
     private static final int MIN_PAGES_WITH_TAG_STORAGE = 72;
 
-    /** The kind of memory with which a run fills swap. */
     private record SwappedMemory(boolean isShmem, int folioOrder) {}
 
     private static final List<SwappedMemory> SWAPPED_MEMORIES = List.of(
@@ -41,12 +32,11 @@ final class PairwiseStressSizes {
 
     private PairwiseStressSizes() {}
 
-    /** Machines on which a run writes tags to many pages, and swaps each of them out. */
     static List<StressSize> fillingSwap(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> filledPages = table.addParameter(List.of(32, 80, 144));
         Parameter<Integer> processes = table.addParameter(List.of(1, 2, 3));
-        // A granule is the 16 bytes that share one tag, so the granules per page stand for the page size.
+        // The granules per page stand for the page size.
         Parameter<Integer> granules = table.addParameter(List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K));
         Parameter<SwappedMemory> memory = table.addParameter(SWAPPED_MEMORIES);
         Parameter<Integer> devices = table.addParameter(List.of(1, 2));
@@ -82,7 +72,6 @@ final class PairwiseStressSizes {
         return sizes;
     }
 
-    /** Machines on which a run maps large folios, each with one or two contpte blocks. */
     static List<StressSize> fillingContpteBlocks(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> blocksPerFolio = table.addParameter(List.of(1, 2));
@@ -111,10 +100,6 @@ final class PairwiseStressSizes {
         return sizes;
     }
 
-    /**
-     * Machines with dynamic tag storage. There, the tags of a region of ordinary frames are kept in blocks of other
-     * frames, and the kernel reserves a block only when a tagged page needs it.
-     */
     static List<StressSize> fillingTagStorage(RandomNumbers random) {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> blocks = table.addParameter(List.of(8, 18));
@@ -123,7 +108,6 @@ final class PairwiseStressSizes {
         Parameter<Integer> processes = table.addParameter(List.of(1, 2));
         Parameter<Boolean> isRegionUnaligned = table.addParameter(NO_OR_YES);
 
-        // REGION_STARTS lists the frames at which the region may begin. Only the first, frame 0, is aligned to a block.
         List<Integer> unalignedStarts = REGION_STARTS.subList(1, REGION_STARTS.size());
         List<StressSize> sizes = new ArrayList<>();
         for (Row row : table.generateRows(random)) {

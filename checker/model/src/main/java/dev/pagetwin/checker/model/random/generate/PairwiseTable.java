@@ -4,29 +4,14 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
-/**
- * Pairwise testing: generates few test cases, such that any two values of two different parameters occur together in at
- * least one case. Three parameters of two values each have 8 combinations, but the four rows 000, 011, 101 and 110
- * contain every pair. {@link PairwiseStressSizes} uses a table like this:
- *
- * <pre>{@code
- * Parameter<Integer> processes = table.addParameter(List.of(1, 2, 3));
- * Parameter<Integer> devices = table.addParameter(List.of(1, 2));
- * for (Row row : table.generateRows(random)) {
- *     test(row.get(processes), row.get(devices));
- * }
- * }</pre>
- */
+/** Generates few test cases, in which any two values of two different parameters occur together. */
 final class PairwiseTable {
-    /** Each row is the best of this many random rows. Trying more would gain little. */
+    /** Trying more would gain little. */
     private static final int CANDIDATES_PER_ROW = 200;
 
-    /** A column of the table, with its possible values. */
     record Parameter<T>(int column, List<T> values) {}
 
-    /** One test case, with a value for each parameter. */
     static final class Row {
-        /** For each column, the index of the row's value among the parameter's values. */
         private final int[] valueIndexes;
 
         private Row(int[] valueIndexes) {
@@ -38,7 +23,6 @@ final class PairwiseTable {
         }
     }
 
-    /** The number of values of each column. */
     private final List<Integer> valueCounts = new ArrayList<>();
 
     private int largestValueCount = 1;
@@ -50,7 +34,6 @@ final class PairwiseTable {
         return parameter;
     }
 
-    /** Greedily adds the random row that covers the most new pairs, until every pair is covered. */
     List<Row> generateRows(RandomNumbers random) {
         BitSet uncovered = allPairs();
         List<Row> rows = new ArrayList<>();
@@ -81,7 +64,6 @@ final class PairwiseTable {
         return valueIndexes;
     }
 
-    /** The {@link #pairNumber} of every possible pair. */
     private BitSet allPairs() {
         BitSet pairs = new BitSet();
         for (int first = 0; first < valueCounts.size(); first++) {
@@ -96,7 +78,6 @@ final class PairwiseTable {
         return pairs;
     }
 
-    /** The {@link #pairNumber} of every pair in a row. */
     private BitSet pairsIn(int[] valueIndexes) {
         BitSet pairs = new BitSet();
         for (int first = 0; first < valueIndexes.length; first++) {
@@ -107,7 +88,6 @@ final class PairwiseTable {
         return pairs;
     }
 
-    /** A unique number for a pair, which is two columns with the index of a value of each. */
     private int pairNumber(int firstColumn, int firstValue, int secondColumn, int secondValue) {
         // Number all values of all columns. The pair is then a cell in a square table of those numbers.
         int first = firstColumn * largestValueCount + firstValue;

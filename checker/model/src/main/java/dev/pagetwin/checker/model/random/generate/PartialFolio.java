@@ -20,17 +20,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A state from which short random runs start: a large folio with tags, of which one page was dropped or replaced. This
- * state exposes code that looks at one page and assumes that the rest of the folio is alike. A short run from boot
- * would seldom reach the state with enough steps left to show such a bug.
- *
- * @param preset the size of the machine, and the operations that the run may use
- * @param ops the steps that lead from boot to the state
+ * A start for random runs: a tagged large folio with one page dropped or replaced. It exposes code that assumes all
+ * pages of a folio are alike. A short run from boot would seldom get there with enough steps left.
  */
 public record PartialFolio(Preset preset, List<Op> ops) {
     private static final MmId MM = MmId.of(0);
 
-    /** Folios of two and four pages, with and without contpte, that lack their first or last page. */
     public static List<PartialFolio> all() {
         List<PartialFolio> starts = new ArrayList<>();
         for (int order : List.of(1, 2)) {
@@ -47,7 +42,6 @@ public record PartialFolio(Preset preset, List<Op> ops) {
         return starts;
     }
 
-    /** A machine with room for a few folios of this order, on which all operations are allowed. */
     private static Preset preset(int order, int contPtes) {
         int folioPages = 1 << order;
         Bounds bounds = new Bounds(
@@ -67,14 +61,12 @@ public record PartialFolio(Preset preset, List<Op> ops) {
                 "partial-folio", "a folio that lacks a page", bounds, allOptionalOperations, disabledOperations);
     }
 
-    /** Faults in a folio at address 0, gives each of its pages a different tag, and drops one page. */
     private static List<Op> stepsToDrop(int order, Va dropped) {
         int folioPages = 1 << order;
         List<Op> ops = new ArrayList<>();
         ops.add(new Mmap(MM, Va.of(0), folioPages, Prot.RW, /* mte= */ true));
         ops.add(new Large.Fault(MM, Va.of(0), order, Pfn.of(0)));
         for (int page = 0; page < folioPages; page++) {
-            // Stg is the instruction that stores a tag.
             ops.add(new Stg(MM, Va.of(page), /* granule= */ 0, /* tag= */ 1 + page));
         }
         // The Madvise step only begins the call. The Zap step clears the PTE.
@@ -83,7 +75,6 @@ public record PartialFolio(Preset preset, List<Op> ops) {
         return ops;
     }
 
-    /** Drops one page of a folio, and faults in a new page at its address. */
     private static List<Op> stepsToReplace(int order, Va replaced) {
         List<Op> ops = stepsToDrop(order, replaced);
         Pfn frameAfterFolio = Pfn.of(1 << order);

@@ -34,31 +34,17 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Supplies the steps of the {@link Activities} that a process performs: reads and writes with their page faults, fork,
- * mremap, mprotect and discarding a page. A process maps half of its address space, called its <em>range</em>.
- *
- * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes a state of the specification
- * ({@code m} or {@code now}), and returns the next step, or null at the end. Goals are built from these parts:
- *
- * <ul>
- *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
- *   <li>{@code goalOfOneStep(x, y)} takes a single step: x if that is possible, and else y.
- *   <li>{@code a.then(b)} follows two goals in turn, and {@code a.once()} takes only one step of a goal.
- *   <li>{@code withFreeFrames} finds free frames, and builds a step that uses them.
- * </ul>
- *
- * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
+ * The {@link Activities} that a process performs. The goals reuse a freed frame or slot at once, so that a stale
+ * reference to it has a visible effect.
  */
 final class ProcessActivities extends KernelGoals {
     /** For {@link #faultIn}: a goal that never supplies a step, so the fault takes its default steps. */
     private static final Goal NO_PREFERENCE = _ -> null;
 
-    /** The number of pages in the largest folio. */
     private final int folioPages;
 
     private final int rangePages;
 
-    /** Whether the range maps a shmem file. That is so whenever the machine has such a file. */
     private final boolean isShmem;
 
     ProcessActivities(Bounds bounds) {
@@ -69,12 +55,6 @@ final class ProcessActivities extends KernelGoals {
         this.isShmem = shmemFilePages > 0;
     }
 
-    /**
-     * The goal of a process's activity on the page at {@code va}. The four kinds of read differ only in how they handle
-     * a swap fault.
-     *
-     * @param start the first address of the process's range
-     */
     Goal goalOf(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
@@ -93,44 +73,30 @@ final class ProcessActivities extends KernelGoals {
         };
     }
 
-    /** Forks into the first process id that is free. */
     private Goal fork(Machine m, MmId mm) {
         Op[] forks =
                 m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
         return wholeSystemCall(mm, forks);
     }
 
-    /**
-     * Drops a page. A private page has no offset, and is dropped with {@code MADV_DONTNEED}. A shmem page is dropped by
-     * punching a hole at its offset.
-     */
     private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
         return wholeSystemCall(
                 mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
     }
 
-    /**
-     * Moves the range to the other half of the addresses. If the range has several VMAs, moves only the page at
-     * {@code va}.
-     */
+    /** If the range has several VMAs, moves only the page at {@code va}. */
     private Goal move(MmId mm, Va start, Va va) {
         Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
         Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
-        // "len" is the old length, and "size" is the new one.
         Op moveRange = new Mremap(mm, start, /* len= */ rangePages, /* size= */ rangePages, otherHalf);
         Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
         return wholeSystemCall(mm, moveRange, movePage);
     }
 
-    /** The step of a swap fault that reads one page and bypasses the swap cache, or null if that is not possible. */
     private @Nullable Op bypassingSwapInStep(Machine m, MmId mm) {
         return withFreeFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
     }
 
-    /**
-     * The next step of a swap fault that handles a whole large folio: first the read, and then the mapping. Null if
-     * neither step is possible.
-     */
     private @Nullable Op largeSwapInStep(Machine m, MmId mm) {
         int order = m.bounds().order();
         if (order > 0) {
@@ -142,7 +108,6 @@ final class ProcessActivities extends KernelGoals {
         return firstPossible(m, new LargeSwapIn.Map(mm));
     }
 
-    /** Enables tags on the range if the VMA has none. Otherwise switches the range between writable and read-only. */
     private Goal changeProtection(Vma vma, MmId mm, Va start, Va va) {
         if (!vma.mte()) {
             // The write stores a tag, so that there is a tag to lose.
@@ -155,44 +120,33 @@ final class ProcessActivities extends KernelGoals {
         return wholeSystemCall(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
     }
 
-    /** The step that maps the range, in a process that has mapped nothing yet. */
     Op mmap(MmId mm, boolean mte) {
         return isShmem
                 ? new Shmem.Mmap(mm, Va.of(0), rangePages, Offset.of(0), Prot.RW, mte)
                 : new Mmap(mm, Va.of(0), rangePages, Prot.RW, mte);
     }
 
-    /** Enables tags on one page with mprotect. */
     Goal enableTags(MmId mm, Va va) {
         return wholeSystemCall(mm, new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true));
     }
 
-    /** Gives a page {@code PROT_NONE}. */
     Goal forbidAccess(Machine m, MmId mm, Va va) {
         boolean hasMte = m.mm(mm).vmas().at(va).mte();
         return wholeSystemCall(mm, new Mprotect(mm, va, /* len= */ 1, Prot.NONE, hasMte));
     }
 
-    /** Pins a page for writing if that is allowed, and otherwise for reading. */
     Goal pin(MmId mm, Va va) {
         return goalOfOneStep(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
     }
 
-    /**
-     * Writes to a page. If possible, stores a tag that no page and no slot has yet, so that stale tags can be detected.
-     * Otherwise stores data.
-     */
+    /** If possible, stores a tag that no page or slot has yet, so that stale tags can be detected. */
     Goal write(MmId mm, Va va) {
-        // Stg is the instruction that stores the tag of one granule.
         Goal store =
                 m -> firstPossible(m, new Stg(mm, va, /* granule= */ 0, nextTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, NO_PREFERENCE).then(store.once());
     }
 
-    /**
-     * One more than the highest tag in use, counting the first tag of each frame and slot. The result wraps around:
-     * with 16 tags, 14 is followed by 15, and 15 by 1, which may be in use.
-     */
+    /** One more than the highest tag in use. After 15 comes 1, which may be in use. */
     private static int nextTag(Machine m) {
         int highest = 0;
         for (Pfn pfn : m.bounds().pfns()) {
@@ -205,11 +159,7 @@ final class ProcessActivities extends KernelGoals {
         return 1 + highest % largestTag;
     }
 
-    /**
-     * Takes the page faults that an access needs, but not the access itself.
-     *
-     * @param preferred a fault can often go on in several ways. This goal supplies the step to take whenever possible
-     */
+    /** Takes the faults that an access needs, but not the access. {@code preferred} supplies the step where it can. */
     private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
@@ -218,18 +168,14 @@ final class ProcessActivities extends KernelGoals {
             }
             boolean isInFaultOrSystemCall = m.mmapLocked(mm);
             if (isInFaultOrSystemCall) {
-                // Take the preferred step, or else the call's default next step.
                 Op chosen = preferred.next(m);
                 return chosen != null ? chosen : callStep(m, mm);
             }
-            // The access needs a fault for as long as the specification rejects it. guard() returns the reason for the
-            // rejection, or null if the access is allowed.
             boolean needsFault = m.mm(mm).vmas().has(va) && access.guard(m) != null;
             return needsFault ? faultStep(m, mm, va, write) : null;
         };
     }
 
-    /** Faults in a whole large folio where that is possible, and a single page otherwise. */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         int order = m.bounds().order();
@@ -238,7 +184,6 @@ final class ProcessActivities extends KernelGoals {
         return large != null ? large : super.anonymousFault(m, mm, va, write);
     }
 
-    /** Begins a system call with the first of the choices that is enabled, and finishes it. */
     private Goal wholeSystemCall(MmId mm, Op... choices) {
         return goalOfOneStep(choices).then(finishCall(mm));
     }

@@ -9,20 +9,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Describes the folio and the machine for one race test ({@link InterruptedRun}). Such a test interrupts one activity
- * on the folio, such as a swap-out, with other activities.
- *
- * <p>Each component of this record is a parameter of the test. There are too many situations to run them all, so
- * {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different parameters, such as shmem and
- * a synchronous device, occur together in some picked situation. A situation with an {@link Obstacle} counts only for
- * the pairs that include the obstacle.
- *
- * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
- * in which races begin.
- *
- * @param device the kind of swap device
- * @param neighbourPlace where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second
- *     folio, which can take over a slot or a frame that has just been freed
+ * The folio and the machine of one {@link InterruptedRun}. There are too many situations to run them all, so
+ * {@link #coveringAllPairs} picks a few. The neighbour is a second folio, which can take over a freed slot or frame.
  */
 record RaceSituation(
         Memory memory,
@@ -38,18 +26,13 @@ record RaceSituation(
         LARGE_FOLIO
     }
 
-    /**
-     * Whether the memory for tags is static (reserved for good) or dynamic. Dynamic tag storage may hold ordinary data
-     * while no tags need it. The kernel reserves it in blocks, which have two frames here. The three dynamic
-     * constants differ in which of the two frames held data before.
-     */
+    /** Static, or dynamic with blocks of two frames, one or both of which held data before. */
     enum TagStorage {
         STATIC,
         DATA_WAS_IN_FIRST_FRAME(0),
         DATA_WAS_IN_LAST_FRAME(1),
         DATA_WAS_IN_BOTH_FRAMES(0, 1);
 
-        /** The indexes of those frames within their block. */
         final List<Integer> framesWithData;
 
         TagStorage(Integer... framesWithData) {
@@ -57,11 +40,7 @@ record RaceSituation(
         }
     }
 
-    /**
-     * Whether the folio has tags, and whether it has a neighbour with or without tags. For example,
-     * {@code TAGGED_BESIDE_UNTAGGED} is a tagged folio with an untagged neighbour. An untagged folio can still get tags
-     * later, from mprotect.
-     */
+    /** An untagged folio can still get tags later, from mprotect. */
     enum Tagging {
         TAGGED,
         UNTAGGED,
@@ -82,7 +61,6 @@ record RaceSituation(
         }
     }
 
-    /** Where the neighbour is. */
     enum NeighbourPlace {
         RESIDENT,
         IN_SWAP
@@ -106,11 +84,6 @@ record RaceSituation(
 
     // ---- listing situations
 
-    /**
-     * Picks a few situations that together contain every possible pair of values.
-     *
-     * @param isSupported whether the implementation under test supports a machine. Other machines are left out
-     */
     static List<RaceSituation> coveringAllPairs(Predicate<Bounds> isSupported) {
         List<RaceSituation> situations = new ArrayList<>();
         for (Memory memory : Memory.values()) {
@@ -120,16 +93,13 @@ record RaceSituation(
                 }
             }
         }
-        // Duplicates can stay in the list. A duplicate covers no pair beyond its original, so it is never chosen.
+        // A duplicate covers no pair beyond its original, so it is never chosen.
         situations.removeIf(situation -> !isSupported.test(situation.bounds()));
         return PairwiseSelection.chooseCovering(
                 situations, situation -> situation.coverage().testedPairs(/* furtherValues= */ List.of()));
     }
 
-    /**
-     * Lists the supported situations of a private page without an obstacle. Uses only one kind of {@link TagStorage}:
-     * the first kind that is supported.
-     */
+    /** Without obstacles, and only with the first kind of {@link TagStorage} that is supported. */
     static List<RaceSituation> ofPrivatePages(Predicate<Bounds> isSupported) {
         for (TagStorage storage : TagStorage.values()) {
             List<RaceSituation> situations = new ArrayList<>();
@@ -145,7 +115,6 @@ record RaceSituation(
         return List.of();
     }
 
-    /** All situations that have these three values. */
     private static List<RaceSituation> allWith(Memory memory, Device device, TagStorage storage) {
         List<RaceSituation> situations = new ArrayList<>();
         for (Tagging tagging : Tagging.values()) {
@@ -170,7 +139,6 @@ record RaceSituation(
         return obstacle != Obstacle.NONE;
     }
 
-    /** Whether this is the simplest situation: a tagged private page, static tag storage, no neighbour, no obstacle. */
     boolean isPlain() {
         return !hasObstacle()
                 && memory == Memory.PRIVATE
@@ -184,10 +152,7 @@ record RaceSituation(
 
     // ---- the machine
 
-    /**
-     * Builds the machine. It has either a neighbouring folio or a second process. Having both would give four times as
-     * many ways to interrupt an activity.
-     */
+    /** Either a neighbour or a second process: both would give four times as many ways to interrupt. */
     Bounds bounds() {
         int order = memory == Memory.LARGE_FOLIO ? 1 : 0;
         int folioPages = 1 << order;
@@ -200,7 +165,6 @@ record RaceSituation(
         // Half of the addresses stay free as the target of mremap.
         int addresses = 2 * mappedPages;
         int shmemFilePages = memory == Memory.SHMEM ? mappedPages : 0;
-        // A page has one tag granule, which holds one of 16 tags. The page's data is one of 2 values.
         Bounds bounds = new Bounds(
                         processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
@@ -210,8 +174,6 @@ record RaceSituation(
 
     private static Bounds withDynamicTagStorage(Bounds bounds, int frames) {
         int tagPages = 4;
-        // The frames of tag storage follow the ordinary frames, and hold the tags of them all. The ratio is the number
-        // of ordinary frames whose tags fit into one frame of storage.
         Region region = new Region(
                 /* memStart= */ 0,
                 frames,
@@ -222,13 +184,7 @@ record RaceSituation(
         return bounds.withPages(frames + tagPages).withRegions(List.of(region));
     }
 
-    /** Lists what a test of a situation covers, so that pairwise testing can choose the tests that add most. */
     record Coverage(RaceSituation situation) {
-        /**
-         * The pairs of values that the test covers. A pair is a list such as {@code [SHMEM, ASYNC]}.
-         *
-         * @param furtherValues the test's parameters besides the situation, such as the activity that is interrupted
-         */
         List<List<Object>> testedPairs(List<Object> furtherValues) {
             Obstacle obstacle = situation.obstacle();
             if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
@@ -257,11 +213,7 @@ record RaceSituation(
             return values;
         }
 
-        /**
-         * Two combinations of values take code paths of their own, so each should be tested with every other value. An
-         * untagged folio with dynamic storage, for example, should be tested as shmem too. That is three values, which
-         * pairs do not guarantee. So the combination gets a label, and the label is paired like one more value.
-         */
+        /** Two combinations take code paths of their own, so each gets a label that is paired like one more value. */
         private List<String> labelsOfSpecialCombinations() {
             if (situation.isPlain()) {
                 return List.of("plain on " + situation.device());
@@ -282,11 +234,7 @@ record RaceSituation(
             return pairs;
         }
 
-        /**
-         * The properties that decide which path the generic mm code takes, such as shmem or private memory. If a design
-         * changes that code, the tests also cover these properties for each interrupted activity. Empty if there is an
-         * obstacle, because the code then gives up early on every path.
-         */
+        /** Empty if there is an obstacle, because core mm then gives up early on every path. */
         List<Object> valuesThatSelectCodePaths() {
             if (situation.hasObstacle()) {
                 return List.of();

@@ -19,35 +19,17 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the start states for race tests ({@link InterruptedRun}). A {@link RaceSituation} describes the folio under
- * test and its machine. A start state is reached in three phases:
- *
- * <ol>
- *   <li>Map and write the folio, and its <em>neighbour</em> (a second folio) if the situation has one.
- *   <li>Apply a few activities to the folio. An activity is an action of several steps, such as a swap-out or a read.
- *   <li>Add the situation's <em>obstacle</em>, if it has one: a pin, {@code PROT_NONE}, or both.
- * </ol>
- *
- * <p>The process maps the lower half of its address space. The folio lies at the end of that range, and the neighbour
- * at its start.
- *
- * @param bounds the situation's machine, with the settings of the implementation under test
- * @param activities turns an activity into a {@link Goal}, which supplies the activity's steps one by one
+ * Builds the start states of {@link InterruptedRun}s: writes the folio, applies a few activities, and adds the
+ * obstacle. The folio lies at the end of the mapped range, and the neighbour at its start.
  */
 record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activities) {
     private static final MmId FIRST_MM = MmId.of(0);
 
-    /** The activities that lead from a folio that was just written to a start state. */
     private static final List<Kind> HISTORY_KINDS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
 
-    /**
-     * A state in which races begin.
-     *
-     * @param steps the steps from boot to the state
-     * @param history the activities that the folio has gone through since it was written
-     */
+    /** A state with the steps from boot, and the activities that the folio has gone through since it was written. */
     record Start(Machine state, List<Op> steps, List<Kind> history) {
-        /** Takes the steps of a goal from this state, and returns the result. The history is not extended. */
+        /** The history is not extended. */
         private Start then(Goal goal) {
             Simulation simulation = Activities.simulate(goal, state, Activities.MAX_ACTIVITY_STEPS);
             List<Op> allSteps = new ArrayList<>(steps);
@@ -62,7 +44,6 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         }
     }
 
-    /** Lists the distinct start states that have up to {@code maxActivities} activities in phase 2. */
     List<Start> list(int maxActivities) {
         Start written = mapAndWrite();
         List<Start> starts = new ArrayList<>();
@@ -75,7 +56,6 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return List.copyOf(starts);
     }
 
-    /** Phase 1: maps and writes the neighbour and the folio, and perhaps swaps the neighbour out. */
     private Start mapAndWrite() {
         Tagging tagging = situation.tagging();
         Op mmap = activities.processActivities().mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
@@ -99,7 +79,6 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return situation.tagging() == Tagging.TAGGED || situation.tagging() == Tagging.TAGGED_BESIDE_TAGGED;
     }
 
-    /** Faults a page in by a write. The write stores a tag if the page has tags enabled, and data otherwise. */
     private Start populate(Start start, Va va, boolean needsTags) {
         ProcessActivities process = activities.processActivities();
         Start written = start.then(process.write(FIRST_MM, va));
@@ -110,7 +89,6 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return written;
     }
 
-    /** Phase 2, a breadth-first search: each round extends every known start by each activity, and keeps new states. */
     private List<Start> applyActivities(Start written, int maxActivities) {
         Map<Machine, Start> startsByState = new LinkedHashMap<>();
         startsByState.put(written.state(), written);
@@ -126,7 +104,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return List.copyOf(startsByState.values());
     }
 
-    /** Phase 3: adds the obstacle to the folio's last page. Returns null if the page cannot be pinned in that state. */
+    /** Returns null if the folio's last page cannot be pinned in that state. */
     private @Nullable Start addObstacle(Start start) {
         Obstacle obstacle = situation.obstacle();
         ProcessActivities process = activities.processActivities();

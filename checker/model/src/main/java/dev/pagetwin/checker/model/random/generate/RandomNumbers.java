@@ -25,12 +25,10 @@ public final class RandomNumbers extends Random {
         return new RandomNumbers(new SplittableRandom(seed).nextLong());
     }
 
-    /** True with a chance of 1 in {@code n}. */
     public boolean oneIn(int n) {
         return nextInt(n) == 0;
     }
 
-    /** An element of a list that is not empty. */
     public <T> T pick(List<T> choices) {
         return choices.get(nextInt(choices.size()));
     }

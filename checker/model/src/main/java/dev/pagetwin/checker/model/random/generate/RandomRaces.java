@@ -21,44 +21,24 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Attaches random races to the steps of a run. A step is atomic in the specification, but another CPU can act while the
- * implementation is in the middle of it. There are two kinds of race:
- *
- * <ul>
- *   <li>A {@link PteRace}: while the step changes a contpte block, hardware sets the dirty or access bit of one of its
- *       PTEs, or a lockless reader (fast GUP) reads one.
- *   <li>A {@link LockRace}: one of the implementation's trylocks finds its lock busy.
- * </ul>
+ * Attaches a random {@link PteRace} or {@link LockRace} to steps. A step is atomic in the specification, but another
+ * CPU can act while the implementation is in the middle of it.
  */
 record RandomRaces(RandomNumbers random) {
-    /**
-     * A run with lock races picks one of these. With 4, for example, one step in four gets a lock race on average. The
-     * rates are high because some bugs need several lock races in a row.
-     */
+    /** The rates are high because some bugs need several lock races in a row. */
     private static final List<Integer> STEPS_PER_LOCK_RACE = List.of(1, 2, 4);
 
-    /** One in so many PTE races is with a lockless reader, not with hardware. */
     private static final int READER_ONE_IN = 4;
 
-    /**
-     * Hardware may update a PTE just before the step's nth write of it, and this is the largest n. Unfolding a contpte
-     * block and changing it writes a PTE about that often.
-     */
+    /** Unfolding a contpte block and changing it writes a PTE about this often. */
     private static final int MAX_WRITES_OF_PTE = 6;
 
-    /** The same for the step's reads of the PTE. */
     private static final int MAX_READS_OF_PTE = 24;
 
-    /**
-     * Adds races to the further steps of a run: PTE races if the machine has contpte, and perhaps lock races if the
-     * implementation uses trylocks.
-     */
     static void enableIn(LiveRun run, RandomNumbers random) {
-        // An implementation that finds a lock busy may put off freeing memory, and a leak could then go unnoticed. So
-        // half of the runs have no lock races.
+        // A busy lock may put off freeing memory, which could hide a leak. So half of the runs have no lock races.
         boolean hasLockRaces = run.triesLocks() && random.nextBoolean();
-        // A run that compares only the results of steps gets no races. To test this before the draw above would change
-        // the run that a given seed produces.
+        // Testing this before the draw above would change the run that a given seed produces.
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }
@@ -71,10 +51,7 @@ record RandomRaces(RandomNumbers random) {
         });
     }
 
-    /**
-     * Adds a lock race with a chance of one in {@code oneIn}, unless the step has a race already. The race mostly hits
-     * the step's first trylock, since most steps have only one.
-     */
+    /** The race mostly hits the step's first trylock, since most steps have only one. */
     private Op maybeAddLockRace(Op op, int oneIn) {
         if (op instanceof Raced || !random.oneIn(oneIn)) {
             return op;
@@ -83,10 +60,8 @@ record RandomRaces(RandomNumbers random) {
         return new Raced(op, new LockRace(failingTrylock));
     }
 
-    /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
     private Op maybeAddPteRace(Op op, Machine before) {
         boolean getsRace = drawWhetherStepGetsPteRace(before.bounds());
-        // A step keeps a race that it already has. A rejected step (guard() is not null) changes no PTE.
         if (!getsRace || op instanceof Raced || op.guard(before) != null) {
             return op;
         }
@@ -106,14 +81,13 @@ record RandomRaces(RandomNumbers random) {
 
     private boolean drawWhetherStepGetsPteRace(Bounds bounds) {
         if (ModelSize.isLarge(bounds)) {
-            // After a race, the whole states of the two models are compared. That is slow here, so races are rare.
+            // After a race, whole states are compared. That is slow here, so races are rare.
             return random.oneIn(ModelSize.stepsPerComparison(bounds));
         }
         // Two steps in three get a race, if they change a PTE on which a race is possible.
         return !random.oneIn(3);
     }
 
-    /** The addresses whose PTEs differ between two states. */
     private static List<Va> changedPtes(Machine before, Machine after, MmId mm) {
         // States are immutable, so the same page table object means that no PTE has changed.
         if (!after.alive(mm) || before.mm(mm).ptes() == after.mm(mm).ptes()) {
@@ -125,10 +99,7 @@ record RandomRaces(RandomNumbers random) {
                 .toList();
     }
 
-    /**
-     * Draws a race on a PTE in the same contpte block as {@code changed}. Null if hardware would have no bit to set
-     * there.
-     */
+    /** Null if hardware would have no bit to set. */
     private @Nullable PteRace raceNear(Machine before, Machine after, MmId mm, Va changed) {
         List<Va> block = PteRace.blockAround(before.bounds(), changed);
         // Favour the changed PTE itself, and the two ends of its block.
@@ -139,7 +110,6 @@ record RandomRaces(RandomNumbers random) {
         return raceWithHardware(before, after, mm, va);
     }
 
-    /** Draws a load or store, for which hardware sets a bit in the PTE. Null if there is no bit to set. */
     private @Nullable PteRace raceWithHardware(Machine before, Machine after, MmId mm, Va va) {
         List<Pte.Present> ptesBeforeAndAfter = Stream.of(before, after)
                 .flatMap(m -> Stream.ofNullable(m.mm(mm).present(va)))
@@ -150,7 +120,6 @@ record RandomRaces(RandomNumbers random) {
         if (!canBecomeDirty && !canBecomeYoung) {
             return null;
         }
-        // A store makes the PTE dirty, and a load makes it young. If both are possible, one race in four is a load.
         boolean isLoad = !canBecomeDirty || (canBecomeYoung && random.oneIn(4));
         RacingAccess access = isLoad ? RacingAccess.LOAD : RacingAccess.STORE;
         // Most races come just before the step writes the PTE. The step has done its reads by then, so it may overwrite
@@ -160,7 +129,7 @@ record RandomRaces(RandomNumbers random) {
         return new PteRace(access, mm, va, beforeWrite, nth);
     }
 
-    /** Draws a race with a lockless reader. Either side may be the one that is interrupted by the other. */
+    /** Either side may be the one that is interrupted by the other. */
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
         // Allow for about two accesses to each PTE of the block.
         int accessesOfBlock = 2 * ptesPerBlock;

@@ -4,26 +4,17 @@ import dev.pagetwin.spec.id.Rejection;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ranks the reasons for which the specification rejects a step. The implementation must reject the same steps, and the
- * rank says how valuable it is to test that. For example, a step of a process that does not exist has the lowest rank.
- * A step that must wait for a writeback has a high rank. The {@link Generator} and the jqwik tests prefer steps of a
- * high rank. The ranks only steer random choices, so the grouping is rough.
- *
- * <p>The two public ranks are those that the jqwik tests use as a minimum.
+ * Ranks rejections by how valuable it is to test them: lowest for a missing object, highest for contention with another
+ * task. The ranks only steer random choices, so the grouping is rough.
  */
 public final class RejectionRanks {
     /** The rank of a step whose process, page, slot or other object is missing or of the wrong kind. */
     private static final int MISSING_OBJECT = 1;
 
-    /**
-     * The rank of a step whose objects exist, but do not permit it. A held mmap lock or folio lock has only this rank.
-     */
+    /** The step's objects exist, but do not permit it. A held mmap lock or folio lock has only this rank. */
     public static final int FORBIDDEN = 2;
 
-    /**
-     * The rank of a step that needs other work to be done first, such as a writeback, an unmapping or a split. Also of
-     * a step that does not suit the folio's size or content.
-     */
+    /** Other work, such as a writeback, must be done first, or the step does not suit the folio. */
     public static final int CONTENDED = 3;
 
     /** The highest rank: the step needs a page's tags, a PTE, a slot or a frame that another task has claimed. */
@@ -31,10 +22,7 @@ public final class RejectionRanks {
 
     private RejectionRanks() {}
 
-    /**
-     * How valuable it is to test a step that is rejected for this reason: lowest for a missing object, highest for
-     * contention with another task. 0 if the step is not rejected.
-     */
+    /** 0 if the step is not rejected. */
     public static int rank(@Nullable Rejection reason) {
         if (reason == null) {
             return 0;

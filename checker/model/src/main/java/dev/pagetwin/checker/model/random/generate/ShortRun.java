@@ -12,11 +12,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
-/**
- * A random run of a few dozen steps on a small machine. It either takes random steps from boot, or varies an
- * <em>original</em> list of steps. The original is an earlier run, the counterexample of a bug that we planted on
- * purpose, or the steps of a {@link PartialFolio}.
- */
+/** A random run of a few dozen steps on a small machine, from boot or as a variation of original steps. */
 public final class ShortRun {
     private static final int STEPS_AFTER_ORIGINAL = 24;
     private static final int MOST_STEPS_INSERTED = 6;
@@ -24,18 +20,12 @@ public final class ShortRun {
     private final LiveRun run;
     private final RandomNumbers random;
 
-    /** Draws single random steps. */
     private final Generator.RandomRun randomSteps;
 
-    /** Supplies <em>goals</em>: actions of several steps, such as "finish this system call". */
     private final RandomGoals goals;
 
     private final boolean testsRejections;
 
-    /**
-     * @param testsRejections whether the implementation must also show that it rejects the steps that the specification
-     *     rejects
-     */
     public ShortRun(Generator generator, LiveRun run, long seed, boolean testsRejections) {
         this.run = run;
         this.random = RandomNumbers.of(seed);
@@ -45,20 +35,13 @@ public final class ShortRun {
         RandomRaces.enableIn(run, random);
     }
 
-    /** Takes random steps from boot. */
     public void takeStepsFromBoot() {
         int stepCount = randomSteps.stepsFromBoot();
         randomSteps.takeSteps(run, stepCount, testsRejections);
     }
 
     /**
-     * Varies the original steps in one of two ways, with equal chance:
-     *
-     * <ul>
-     *   <li>Follows them to a point in their second half, and goes on at random. Bugs tend to lie near states that were
-     *       hard to reach.
-     *   <li>Inserts a few random steps at any point, follows the rest, and adds some more random steps.
-     * </ul>
+     * Goes on at random from late in the steps, since bugs lie near states that were hard to reach, or inserts some.
      */
     public void varyOriginal(List<Op> original) {
         int size = original.size();
@@ -75,15 +58,11 @@ public final class ShortRun {
         }
     }
 
-    /** Ends the run with the steps that read all tags back and free all memory. */
     public void takeCleanupSteps() {
         new Cleanup(run, goals).appendReadBackAndTeardown();
     }
 
-    /**
-     * Takes a few random steps. Then finishes any system call or fault that these steps have begun, because a process
-     * in the middle of a call could not take the original's next steps.
-     */
+    /** Finishes the calls that the new steps have begun, because they would block the original's next steps. */
     private void insertSteps() {
         Machine before = run.machine();
         randomSteps.takeSteps(run, random.nextLogUniform(MOST_STEPS_INSERTED), testsRejections);
@@ -95,15 +74,9 @@ public final class ShortRun {
         }
     }
 
-    /**
-     * Takes the original's steps, and skips any that the specification rejects.
-     *
-     * <p>The original may have been shrunk until it has hardly any tags, and a bug would then have no tags to lose. So
-     * this method stores random tags after two in three faults and tag stores ({@code Stg}).
-     */
+    /** Adds random tags, because a shrunk original may have hardly any for a bug to lose. */
     private void takeOriginalSteps(List<Op> steps) {
         for (Op original : steps) {
-            // A Raced step includes a race with another CPU. Half of the time, take the step without the race.
             Op step = original instanceof Raced raced && random.nextBoolean() ? raced.alone() : original;
             boolean hasSucceeded = run.takeIfEnabled(step);
             if (hasSucceeded && !random.oneIn(3)) {
@@ -112,7 +85,6 @@ public final class ShortRun {
         }
     }
 
-    /** Does nothing unless the original step is a tag store or a fault, and has no race. */
     private void storeRandomTagsAfter(Op op) {
         switch (op) {
             case Stg stg -> run.takeStepsOf(goals.storeTagsAndData(stg.mm(), stg.va()));

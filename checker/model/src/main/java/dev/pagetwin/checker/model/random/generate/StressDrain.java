@@ -18,18 +18,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The drain phase of a {@link StressRun}, which is a long random test that fills and drains a machine in rounds. This
- * phase removes or replaces all or about half of the pages of every process. That leaves holes in the tables of the
- * implementation under test, which the next round fills again.
- *
- * <p>The fill phase has left the pages either in swap or in memory. {@link #drainSwap} and {@link #drainMemory} handle
- * the two cases.
+ * The drain phase of a {@link StressRun}: removes or replaces all or about half of the pages. That leaves holes in the
+ * design's tables, which the next round fills again.
  */
 final class StressDrain {
     /** Roughly the most folios of one process that a drain migrates. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
-    /** What a drain does to pages in swap. For pages in memory, see {@link #drain}. */
+    /** What a drain does to pages in swap. */
     private enum Mode {
         /** The pages are zapped where they are. */
         DISCARD,
@@ -37,7 +33,6 @@ final class StressDrain {
         READ,
         /** The pages get other tags, and go to swap again. */
         REWRITE,
-        /** swapoff brings the pages back. */
         SWAPOFF
     }
 
@@ -47,10 +42,8 @@ final class StressDrain {
     private final LiveRun run;
     private final RandomNumbers random;
 
-    /** Supplies the steps of whole actions, such as the migration of a folio. */
     private final RandomGoals goals;
 
-    /** Makes whole system calls, such as those that discard pages. */
     private final Cleanup cleanup;
 
     StressDrain(
@@ -64,14 +57,13 @@ final class StressDrain {
         this.cleanup = cleanup;
     }
 
-    /** Drains the pages of every process. */
     void drain(boolean isLastRound) {
         Mode mode = random.pick(List.of(Mode.values()));
         SwapDeviceId swapoffDevice = random.pick(bounds.deviceIds());
         if (size.fillsSwap()) {
             drainSwap(mode, swapoffDevice);
         } else {
-            // The pages are in memory, and most are simply discarded. To "rewrite" such a page means to migrate it.
+            // To "rewrite" a page in memory means to migrate it.
             boolean migratesSome = mode == Mode.REWRITE;
             drainMemory(migratesSome, isLastRound);
         }
@@ -79,7 +71,6 @@ final class StressDrain {
 
     // ---- pages in swap
 
-    /** Drains swap page by page. */
     private void drainSwap(Mode mode, SwapDeviceId swapoffDevice) {
         boolean hasBegunSwapoff = mode == Mode.SWAPOFF && cleanup.tryWholeCall(new Swapoff(swapoffDevice));
         // Discarding all of swap would leave no saved tags to read back and check.
@@ -121,13 +112,11 @@ final class StressDrain {
 
     // ---- pages in memory
 
-    /** Drains memory by whole contpte blocks. Without contpte, a block has the size of the largest folio. */
+    /** Drains by contpte blocks, or without contpte by the size of the largest folio. */
     private void drainMemory(boolean migratesSome, boolean isLastRound) {
         int blockPages = bounds.contPtes();
-        // The last round drains everything, to test freeing memory piece by piece. Otherwise the end of the run would
-        // free it all in a single call.
+        // The last round drains everything piece by piece, or the end of the run would free it all in a single call.
         boolean drainsEverything = isLastRound || random.oneIn(3);
-        // With 100 pages, for example, a block is migrated with a chance of one in four.
         int pagesPerMigration = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
         for (Va va : addressesToDrain(blockPages, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
@@ -151,7 +140,7 @@ final class StressDrain {
         return run.machine().mm(mm).firstPopulated(first, first.plus(pages - 1)) != null;
     }
 
-    /** Discards a block. Usually discards one of its pages first, which breaks up the contpte block or the folio. */
+    /** Usually discards one page first, which breaks up the contpte block or the folio. */
     private void discardBlock(MmId mm, Va first, int pages) {
         if (pages > 1 && !random.oneIn(4)) {
             // With the dirty and access flags clear, the hardware can set them during the discard.
@@ -163,7 +152,6 @@ final class StressDrain {
 
     // ---- for both cases
 
-    /** Releases the freed swap slots that still wait in the slot cache. */
     private void flushSlotCache() {
         run.machine().slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_SLOT_CACHE) {
@@ -172,10 +160,6 @@ final class StressDrain {
         });
     }
 
-    /**
-     * Divides the address space into units of {@code pagesPerUnit} pages, and lists the first address of every unit, or
-     * of about half of the units. The list is in rising, falling or random order.
-     */
     private List<Va> addressesToDrain(int pagesPerUnit, boolean everything) {
         List<Va> addresses = new ArrayList<>();
         for (int va = 0; va + pagesPerUnit <= bounds.vas(); va += pagesPerUnit) {

@@ -18,26 +18,20 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The fill phase of a {@link StressRun}, which is a long random test that fills and drains a machine in rounds. This
- * phase writes tags to every page of one range of addresses.
- *
- * <p>A run that <em>fills swap</em> swaps each folio out as soon as it is written. The implementation must then
- * allocate memory to save the folio's tags. In some rounds, this class makes those allocations fail.
+ * The fill phase of a {@link StressRun}: writes tags to every page of a range. A run that fills swap swaps each folio
+ * out at once, in some rounds while the allocations for its tags fail.
  */
 final class StressFill {
     private final StressSize size;
     private final Bounds bounds;
 
-    /** The addresses to fill, and the process that maps them, which is called the parent. */
     private final StressRange range;
 
     private final LiveRun run;
     private final RandomNumbers random;
 
-    /** Supplies the steps of whole actions, such as a write with its page faults. */
     private final RandomGoals goals;
 
-    /** Makes whole system calls, and finishes calls that are in progress. */
     private final Cleanup cleanup;
 
     private final FailingSwapOut swapOut;
@@ -54,7 +48,7 @@ final class StressFill {
         this.swapOut = new FailingSwapOut(run, random, goals);
     }
 
-    /** Populates the range. {@code round} counts from 0. */
+    /** {@code round} counts from 0. */
     void fill(int round) {
         // If allocations fail for good, no more pages reach swap. The first round must fill swap, so it is spared.
         swapOut.chooseFailures(/* mayFailForGood= */ round > 0, /* plannedSwapOuts= */ size.pages());
@@ -62,7 +56,6 @@ final class StressFill {
         swapOut.endFailures();
     }
 
-    /** Writes to each page of the range that is not yet resident or in swap. */
     private void populate() {
         List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(range.start(), range.start() + size.pages()));
         if (size.fillsSwap() && random.oneIn(3)) {
@@ -76,16 +69,12 @@ final class StressFill {
         }
     }
 
-    /** Whether the page is resident or in swap. */
     boolean isPopulated(MmId mm, Va va) {
         // A shmem page in swap has a slot but no PTE.
         return run.machine().mm(mm).ptes().has(va) || KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
-    /**
-     * Makes all pages of the contpte block around an address mapped, writable and tagged again. The random steps of an
-     * earlier round may have unmapped or protected them.
-     */
+    /** The random steps of an earlier round may have unmapped or protected the block's pages. */
     private void repairVma(Va va) {
         Va blockStart = Va.of(StressRange.alignDown(va.index(), bounds.contPtes()));
         // The address space may end within the block.
@@ -101,7 +90,6 @@ final class StressFill {
         }
     }
 
-    /** Writes to a page. A run that fills swap also writes the rest of its folio, and then swaps everything out. */
     void write(MmId mm, Va va) {
         run.takeStepsOf(goals.write(mm, va));
         cleanup.finishCalls();
@@ -112,7 +100,6 @@ final class StressFill {
         }
     }
 
-    /** Writes to the pages after {@code va}, up to the size of its folio or to the end of the address space. */
     private void writeRestOfFolio(MmId mm, Va va, Pfn page) {
         for (int i = 1; i < run.machine().folio(page).pages() && va.index() + i < bounds.vas(); i++) {
             if (isWritableWithoutFault(mm, va.plus(i))) {
@@ -122,15 +109,11 @@ final class StressFill {
     }
 
     private boolean isWritableWithoutFault(MmId mm, Va va) {
-        // The guard of a step gives the reason why the specification would reject the step, or null.
         Rejection rejection = new Store(mm, va, /* data= */ 0).guard(run.machine());
         return rejection == null;
     }
 
-    /**
-     * Swaps out every folio. A folio stays in memory if the implementation fails to save its tags. Such a folio is
-     * discarded, because the next write needs its frames.
-     */
+    /** A folio whose tags cannot be saved is discarded, because the next write needs its frames. */
     void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
             swapOut.attempt(page);
@@ -140,9 +123,8 @@ final class StressFill {
         }
     }
 
-    /** Swaps folios out, and makes some of the implementation's allocations for their tags fail. */
     private static final class FailingSwapOut {
-        /** The most retries for one folio. Each repeats the allocations before it, so the cost is quadratic. */
+        /** Each retry repeats the allocations before it, so the cost is quadratic. */
         private static final int MAX_RETRIES = 64;
 
         private enum Failures {
@@ -158,7 +140,6 @@ final class StressFill {
         private final RandomGoals goals;
         private Failures failures = Failures.NONE;
 
-        /** The number of swap-outs that still succeed before {@link Failures#FOR_GOOD} takes effect. */
         private int successesLeft;
 
         FailingSwapOut(LiveRun run, RandomNumbers random, RandomGoals goals) {
@@ -167,7 +148,6 @@ final class StressFill {
             this.goals = goals;
         }
 
-        /** Draws which allocations fail from now until {@link #endFailures}. */
         void chooseFailures(boolean mayFailForGood, int plannedSwapOuts) {
             failures = random.oneIn(3) ? Failures.EACH_IN_TURN : Failures.NONE;
             if (mayFailForGood && random.oneIn(3)) {
@@ -180,7 +160,6 @@ final class StressFill {
             failures = Failures.NONE;
         }
 
-        /** Tries to swap out one folio, with the chosen failures. */
         void attempt(Pfn page) {
             if (failures == Failures.FOR_GOOD) {
                 if (successesLeft == 0) {

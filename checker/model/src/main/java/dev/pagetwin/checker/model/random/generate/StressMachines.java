@@ -8,15 +8,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Helpers that build the machines for stress runs, which are long random runs on large machines.
- * {@link ExtremeStressSizes} and {@link PairwiseStressSizes} use them.
- *
- * <p>Some machines have <em>dynamic tag storage</em>. There, the tags of a <em>region</em> of data frames are kept in
- * <em>blocks</em> of other frames, and the kernel reserves a block only when a tagged page needs it.
- */
+/** Helpers that build the machines for stress runs. */
 final class StressMachines {
-    /** The number of granules in a page of 4 KB. A granule is 16 bytes that share one tag. */
     static final int GRANULES_4K = 256;
 
     static final int GRANULES_16K = 1024;
@@ -25,19 +18,12 @@ final class StressMachines {
     /** Enough granules to test the code for page tables or for reserving tag storage, which never reads the tags. */
     static final int FEW_GRANULES = 2;
 
-    /**
-     * Enough frames for a run that fills swap. Such a run swaps each page out before it touches the next, so it needs
-     * only a few spare frames for races.
-     */
+    /** A run that fills swap swaps each page out before the next, so it needs only a few spare frames for races. */
     static final int FEW_FRAMES = 6;
 
-    /** The frames at which a region may start. The values other than 0 deliberately leave the region unaligned. */
+    /** The values other than 0 deliberately leave the region unaligned. */
     static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
-    /**
-     * The optional kernel paths that the random steps of a stress run may use. A <em>path</em> is a group of
-     * operations, such as all steps of migration.
-     */
     private static final Set<String> PATHS = Set.of(
             "tag-range",
             "tag-heap",
@@ -61,7 +47,6 @@ final class StressMachines {
 
     private StressMachines() {}
 
-    /** A minimal machine with 4 KB pages, which the callers enlarge. */
     static Bounds minimalMachine(boolean slotCache, boolean async) {
         Profile profile =
                 new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
@@ -76,14 +61,8 @@ final class StressMachines {
                 profile);
     }
 
-    /**
-     * Describes a stress run on this machine, and allows it the operations that suit the machine.
-     *
-     * @param pagesToFill the number of pages that the run fills
-     * @param steps the number of steps that the run aims for
-     */
     static StressSize stressSizeFor(String name, Bounds bounds, int pagesToFill, int steps) {
-        boolean hasContpte = bounds.cont() > 1; // cont() is the number of PTEs in a contpte block
+        boolean hasContpte = bounds.cont() > 1;
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);
         if (hasDynamicTagStorage) {
@@ -94,11 +73,7 @@ final class StressMachines {
         return new StressSize(preset, pagesToFill, steps);
     }
 
-    /**
-     * Gives the machine one region of dynamic tag storage, with {@code blocks} blocks of {@code blockPages} frames
-     * each. As on real hardware, one frame holds the tags of 32 data frames. The data frames begin at frame
-     * {@code start}, and the frames for tags follow them.
-     */
+    /** As on real hardware, one frame holds the tags of 32. The frames for tags follow the data frames. */
     static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;
         int dataPages = tagPages * Region.RATIO;

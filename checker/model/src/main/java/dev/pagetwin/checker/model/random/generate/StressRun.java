@@ -14,50 +14,34 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * A long random run on a machine of realistic size, which makes the tables of the implementation under test grow,
- * fragment and be reused. The {@link StressSize} gives the machine, and says whether the run fills swap or memory. One
- * process, the parent, maps a range of pages. The run then goes through rounds of four phases:
- *
- * <ol>
- *   <li><em>Fill</em>: write tags to every page of the range. A run that fills swap swaps each page out at once, in
- *       some rounds while allocations fail. See {@link StressFill}.
- *   <li><em>Disturb</em>: fork and end children, perhaps move the range, and take bursts of random steps.
- *   <li><em>Drain</em>: discard, read or rewrite all or about half of the pages. See {@link StressDrain}.
- *   <li><em>Reuse tag storage</em>: on some machines, a block of the RAM for tags may hold ordinary data while no
- *       tagged page needs it. Put data into such blocks.
- * </ol>
+ * A long random run on a machine of realistic size, which makes the design's tables grow, fragment and be reused. Each
+ * round fills a range, disturbs it with forks and random steps, drains it, and puts data into idle tag storage.
  */
 public final class StressRun {
     private static final int STEPS_PER_BURST = 20;
 
-    /**
-     * Limits the number of rounds: a run that aims for 1000 steps has at most 50. If the user forbids most operations,
-     * rounds take hardly any steps, and the run might otherwise never reach its aim.
-     */
+    /** If the user forbids most operations, rounds take hardly any steps, and the run might never reach its aim. */
     private static final int MIN_STEPS_PER_ROUND = 20;
 
     /** A run needs a second round, to reuse the frames, slots and tag storage that the first has freed. */
     private static final int MIN_ROUNDS = 2;
 
-    /** If tag storage can hold data, one round in so many frees all memory. */
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
 
     private final StressSize size;
 
-    /** The counts of frames ({@code pages()}), swap slots and addresses ({@code vas()}) of the machine. */
     private final Bounds bounds;
 
     private final LiveRun run;
     private final RandomNumbers random;
 
-    /** Makes whole system calls, and skips those that the state does not allow. Also frees memory. */
     private final Cleanup cleanup;
 
     private final StressRange range;
     private final StressFill filler;
     private final StressDrain drainer;
 
-    /** Prepares the rounds. {@code run} must have taken no step yet. */
+    /** {@code run} must have taken no step yet. */
     public StressRun(StressSize size, LiveRun run, RandomNumbers random) {
         this.size = size;
         this.bounds = size.preset().bounds();
@@ -73,12 +57,9 @@ public final class StressRun {
         this.drainer = new StressDrain(size, filler, run, random, goals, cleanup);
     }
 
-    /** Takes the steps of all rounds, and then reads back and frees all memory. */
     public void run() {
-        // Let another CPU race with some of the steps.
         RandomRaces.enableIn(run, random);
-        // Comparing whole states is slow on a large machine. So it is done only every so many steps, and by
-        // checkState() between the phases.
+        // Comparing whole states is slow on a large machine, so do it only now and then, and between the phases.
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         replaceParentByRandomProcess();
         cleanup.tryWholeCall(range.mmapWholeRange());
@@ -104,7 +85,6 @@ public final class StressRun {
         }
     }
 
-    /** Whether the round with this number, counted from 0, is still needed to make the run long enough. */
     private boolean needsRound(int round) {
         return round < MIN_ROUNDS || run.ops().size() < size.steps();
     }
@@ -133,7 +113,6 @@ public final class StressRun {
         }
     }
 
-    /** Half of the time, moves the range to the farther end of the address space. */
     private void perhapsMoveRange() {
         int highestStart = bounds.vas() - size.pages();
         boolean isInLowerHalf = 2 * range.start() < highestStart;
@@ -154,7 +133,6 @@ public final class StressRun {
         }
     }
 
-    /** Takes some random steps that mostly work near one address, and then finishes what they have begun. */
     private void takeBurstNear(Va centre) {
         Neighbourhood near = Neighbourhood.around(run.machine(), centre, random);
         Generator generator = new Generator(size.preset(), near::valuesOf);
@@ -166,10 +144,7 @@ public final class StressRun {
 
     // ---- reusing tag storage
 
-    /**
-     * Lets ordinary data use the blocks of tag storage that hold no tags. The drain phase seldom leaves such a block,
-     * since a single tagged page of any process keeps a block in use. So some rounds free all memory first.
-     */
+    /** One tagged page keeps a block in use, so the drain seldom frees any. Some rounds therefore free all first. */
     private void giveTagStorageToData(int round) {
         boolean canTagStorageHoldData = run.machine().managed();
         if (canTagStorageHoldData && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
@@ -182,7 +157,6 @@ public final class StressRun {
         }
     }
 
-    /** Drops all pins, ends the children, and frees all memory of the parent. */
     private void freeEverything() {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {

@@ -56,11 +56,7 @@ import dev.pagetwin.spec.op.vma.Munlock;
 import dev.pagetwin.spec.op.vma.Munmap;
 import java.util.Map;
 
-/**
- * How often the random {@link Generator} picks each operation, relative to the others. An operation of weight 4 is
- * picked twice as often as one of weight 2, if both are possible. {@link Weights} adjusts the weights for runs that
- * look for races.
- */
+/** How often the {@link Generator} picks each operation, relative to the others. */
 final class WeightTable {
     /** The weight of every operation that is not listed below. */
     private static final int USUAL = 8;

@@ -12,38 +12,23 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Draws the next step of a random run ({@link Generator}). It first draws an <em>operation</em> (a kind of step, such
- * as mmap) by its weight. Then it looks for arguments that make the step <em>enabled</em>, which means that the
- * specification accepts it in the current state.
- */
+/** Draws an operation by its weight, and then arguments with which the specification accepts it. */
 final class WeightedStepDraw {
-    /**
-     * A drawn step that changes nothing is taken with a chance of one in this number. Otherwise loads, which change
-     * nothing and are nearly always enabled, would fill half of a run.
-     */
+    /** Loads change nothing and are nearly always enabled, so they would otherwise fill half of a run. */
     private static final int UNCHANGED_ONE_IN = 6;
 
-    /**
-     * A drawn step that closes a race window is taken with a chance of one in this number. A race window is the time
-     * between two steps of one task, in which another task can interfere. Interfering can take several steps, so the
-     * window must stay open for a while.
-     */
+    /** Interfering between two steps of a task can take several steps, so the window must stay open for a while. */
     private static final int CLOSES_ONE_IN = 8;
 
-    /** The operations, each with the possible values of its arguments. */
     private final List<OpTable> operations;
 
     /** The weight of each of the operations; 0 if it is switched off in this run. */
     private final int[] weights;
 
-    /** One in so many draws may choose a step with an injected failure, such as a failed allocation. */
     private final int failsOneIn;
 
-    /** Accepts the steps that the user allows in this run. */
     private final Predicate<Op> allowed;
 
-    /** Supplies the steps that finish the work in progress. */
     private final RandomGoals goals;
 
     private final RandomNumbers random;
@@ -63,14 +48,7 @@ final class WeightedStepDraw {
         this.random = random;
     }
 
-    /**
-     * Gives each operation its weight for one run. Some are switched off at random, so that the others occur more often
-     * (swarm testing). Both single operations and whole paths are switched off. A <em>path</em> is a group of
-     * operations, such as all steps of migration.
-     *
-     * @param preset says which optional paths the run may use
-     * @param favoursRaces whether the run should leave system calls and faults unfinished for long
-     */
+    /** Switches some operations and paths off at random, so that the others occur more often (swarm testing). */
     static int[] drawWeights(Preset preset, List<OpTable> operations, boolean favoursRaces, RandomNumbers random) {
         boolean dropsSingleOperations = random.oneIn(3);
         PathSwitches paths = new PathSwitches(preset, random);
@@ -85,13 +63,7 @@ final class WeightedStepDraw {
         return weights;
     }
 
-    /**
-     * Draws operations by their weights, each at most once, until an operation has an enabled step that is worth
-     * taking. Otherwise returns a step that finishes work in progress, or else the first enabled step, or else null.
-     *
-     * @param m the specification's current state
-     * @param inCall whether some process has begun a system call or a page fault, and has not finished it
-     */
+    /** Falls back on a step that finishes work in progress, then on the first enabled step, and then on null. */
     @Nullable
     Op draw(Machine m, boolean inCall) {
         Lottery lottery = new Lottery(weightsOfPossibleOperations(inCall));
@@ -110,12 +82,10 @@ final class WeightedStepDraw {
                 firstEnabled = step;
             }
         }
-        // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
         Op finishing = goals.finishAllWork().next(m);
         return finishing == null ? firstEnabled : finishing;
     }
 
-    /** A copy of the weights. While no process is in a call, the operations that continue a call get weight 0. */
     private int[] weightsOfPossibleOperations(boolean inCall) {
         int[] copy = new int[weights.length];
         for (int i = 0; i < copy.length; i++) {
@@ -125,10 +95,6 @@ final class WeightedStepDraw {
         return copy;
     }
 
-    /**
-     * Decides whether to take an enabled step. A step that closes a race window, or that changes nothing, is taken
-     * only now and then.
-     */
     private boolean isWorthTaking(Op op, Machine m) {
         if (Weights.closesRaceWindow(op, m)) {
             return random.oneIn(CLOSES_ONE_IN);
@@ -156,10 +122,7 @@ final class WeightedStepDraw {
         }
     }
 
-    /**
-     * Draws indexes by weight, each at most once. A weight is a number of consecutive tickets. With the weights 2, 0
-     * and 3, index 0 holds tickets 0 and 1, and index 2 holds tickets 2 to 4.
-     */
+    /** Draws indexes by weight, each at most once. */
     private static final class Lottery {
         private final int[] ticketCounts;
         private int total;

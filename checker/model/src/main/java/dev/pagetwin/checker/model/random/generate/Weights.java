@@ -11,44 +11,27 @@ import dev.pagetwin.spec.state.Call.Protecting;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Rules for how often the random {@link Generator} draws each operation. The default weights are in
- * {@link WeightTable}. There, destructive steps (exit, swapoff) are rare, and steps that finish work in progress are
- * common. So pages often get all the way to swap and back, which is where bugs show.
- *
- * <p>This class also recognises two kinds of step that the generator takes only now and then: steps that close a race
- * window, and steps that inject a failure.
+ * Rules for drawing operations. Destructive steps are rare, and steps that finish work are common, so pages often get
+ * all the way to swap and back, which is where bugs show.
  */
 public final class Weights {
-    /** See {@link #weightFavouringRaces}. */
     private static final int RACE_FACTOR = 4;
 
     private Weights() {}
 
-    /**
-     * Whether the operation is marked with {@link Ends#CALL}. Most steps that can finish a system call or page fault in
-     * progress have that mark, but the steps of fork, for example, do not.
-     */
+    /** Most steps that can finish a call are marked {@link Ends#CALL}, but those of fork, for example, are not. */
     static boolean finishesCall(OpKind kind) {
         return kind.ends() == Ends.CALL;
     }
 
-    /**
-     * The weight in a run that looks for races. Such a run leaves calls unfinished for long, so that other steps can
-     * come in between. It therefore makes the operations that finish a call rare, and all others more common.
-     */
+    /** Makes the operations that finish a call rare, so that other steps can come in between. */
     public static int weightFavouringRaces(OpKind kind) {
         return finishesCall(kind) ? 1 : RACE_FACTOR * defaultWeight(kind);
     }
 
     /**
-     * Whether a step, which must be possible in state {@code m}, closes one of two short race windows:
-     *
-     * <ul>
-     *   <li>A migration has allocated its destination, but has not yet copied to it. Unmapping the folio or undoing the
-     *       migration closes this window.
-     *   <li>mprotect has seen that a page is untagged, but has not yet initialised the page's tags. Clearing the tags
-     *       or changing the PTE closes this window.
-     * </ul>
+     * The windows: a migration has allocated its destination but not copied, and mprotect has seen an untagged page but
+     * not initialised its tags. The step must be possible in {@code m}.
      */
     static boolean closesRaceWindow(Op op, Machine m) {
         return switch (op) {
@@ -64,7 +47,6 @@ public final class Weights {
         };
     }
 
-    /** Whether the step has an argument that makes it fail: see {@link #canInjectFailure}. */
     public static boolean injectsFailure(Op op) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (!canInjectFailure(arg)) {
@@ -81,22 +63,13 @@ public final class Weights {
         return false;
     }
 
-    /**
-     * Whether some value of this argument counts as an injected failure. There are three such arguments:
-     *
-     * <ul>
-     *   <li>A page or slot that may be null. Null means that none is free. A null address only means "resize in place".
-     *   <li>An {@code Op.Alloc}, which says which of the step's memory allocations fail.
-     *   <li>The boolean {@code busy}. True means that another task holds a reference to the folio.
-     * </ul>
-     */
+    /** A null page or slot means that none is free, but a null address only means "resize in place". */
     static boolean canInjectFailure(OpKind.Arg arg) {
         return (arg.nullable() && arg.type() != Va.class)
                 || arg.type() == Op.Alloc.class
                 || arg.name().equals("busy");
     }
 
-    /** The default weight of an operation, at least 1. */
     public static int defaultWeight(OpKind kind) {
         return WeightTable.weightOf(kind);
     }

@@ -21,19 +21,12 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * A test script that makes bulk calls (whole system calls on a range of pages) across the boundaries in the
- * implementation's data structures, where loops go wrong. There are three kinds of boundary:
- *
- * <ul>
- *   <li>between blocks of 512 PTEs, for each of which the implementation keeps counters;
- *   <li>between the 64-bit words of the bitmap of swap slots;
- *   <li>between swap devices.
- * </ul>
+ * Makes bulk calls across the boundaries where the implementation's loops go wrong: between blocks of 512 PTEs, between
+ * the words of the slot bitmap, and between swap devices.
  */
 final class BulkEdges {
     private static final int RANDOM_CALLS = 10;
 
-    /** One in so many of the random calls is replaced by an {@link #obstacle}. */
     private static final int OBSTACLE_ONE_IN = 10;
 
     // ---- the boundaries between blocks of PTEs
@@ -54,7 +47,7 @@ final class BulkEdges {
     private static final MmId CHILD = MmId.of(THIRD_BLOCK_START / VAS);
     private static final int CHILD_BOUNDARY = THIRD_BLOCK_START % VAS;
 
-    /** The most pages that the parent populates. They reach a little past both boundaries. */
+    /** Reaches a little past both boundaries. */
     private static final int FILLED_PAGES = CHILD_BOUNDARY + 2;
 
     // ---- the boundaries between swap slots
@@ -62,10 +55,7 @@ final class BulkEdges {
     /** The first slot in the second word of the bitmap. */
     private static final int WORD_BOUNDARY = Long.SIZE;
 
-    /**
-     * The first swap-out has this many slots left in its word or device. If it swaps out pages 0 to 8, then page 8 is
-     * the first both in a new block of PTEs and in a new word or device.
-     */
+    /** Page 8 of the first swap-out is thus the first both in a new block of PTEs and in a new word or device. */
     private static final int SLOTS_BEFORE_BOUNDARY = PARENT_BOUNDARY;
 
     private static final int LARGE_DEVICE_SLOTS = WORD_BOUNDARY + 8;
@@ -73,21 +63,16 @@ final class BulkEdges {
 
     // ---- the rest of the machine
 
-    /** A frame far above those that {@link #fill} uses. */
     private static final int HIGH_FRAME = 64;
 
     private static final int FRAMES = HIGH_FRAME + 8;
 
-    /** The number of tags in a page. */
     private static final int GRANULES = 3;
 
     private static final int HIGHEST_TAG = 15;
     private static final int HIGHEST_DATA = 15;
 
-    /**
-     * The arguments of the random calls. Most lie at or just before a boundary. A value that is listed more often is
-     * drawn more often.
-     */
+    /** Most lie at or just before a boundary. A value that is listed more often is drawn more often. */
     private static final RandomBulkCalls.ArgumentPool ARGUMENTS = new RandomBulkCalls.ArgumentPool(
             /* mms= */ List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
             /* addresses= */ List.of(
@@ -107,7 +92,6 @@ final class BulkEdges {
 
     private BulkEdges() {}
 
-    /** Draws a machine. It has either one swap device with more than 64 slots, or two small devices. */
     static Bounds machine(RandomNumbers random) {
         Bounds oneDevice = new Bounds(
                         /* mms= */ CHILD.index() + 1,
@@ -127,7 +111,6 @@ final class BulkEdges {
                 .withDevices(2);
     }
 
-    /** Fills the parent's memory, and makes random calls. */
     static void run(LiveRun run, RandomNumbers random) {
         fill(run, random);
         RandomBulkCalls draws = new RandomBulkCalls(run.machine().bounds(), ARGUMENTS, random);
@@ -136,10 +119,7 @@ final class BulkEdges {
         }
     }
 
-    /**
-     * Maps and populates the parent's pages, then tags some and swaps some out. Most stay untagged, because the
-     * implementation's fast loops for swap handle only untagged pages.
-     */
+    /** Most pages stay untagged, because the fast loops for swap handle only untagged pages. */
     private static void fill(LiveRun run, RandomNumbers random) {
         int firstMtePage = mapParent(run, random);
         // The populated pages sometimes begin or end exactly at a boundary.
@@ -154,7 +134,7 @@ final class BulkEdges {
         perhapsSwapOut(run, random);
     }
 
-    /** Creates the parent, and maps its pages. The last ones allow tags; returns the first of these. */
+    /** Returns the first page that allows tags. */
     private static int mapParent(LiveRun run, RandomNumbers random) {
         int mappedPages = FILLED_PAGES + 1;
         // Usually only the last page allows tags, and that page stays empty.
@@ -192,7 +172,7 @@ final class BulkEdges {
         }
     }
 
-    /** A step that creates a special PTE, page or VMA. The implementation's fast loops must stop there. */
+    /** Creates a special PTE, page or VMA, at which the fast loops must stop. */
     private static Op obstacle(RandomNumbers random) {
         Va va = Va.of(random.pick(ARGUMENTS.addresses()));
         return random.pick(List.<Op>of(

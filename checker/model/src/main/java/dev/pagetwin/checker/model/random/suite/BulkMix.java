@@ -23,15 +23,10 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
-/**
- * A test script that alternates bulk calls (whole system calls on a range of pages) with random single steps. The
- * single steps create states that the bulk calls must cope with: shmem, pins, large folios, locked pages and calls in
- * progress. {@link SuitePart} runs the script on the machines defined here.
- */
+/** Alternates bulk calls with random single steps, which create states that the bulk calls must cope with. */
 final class BulkMix {
     private static final int ROUNDS = 12;
 
-    // The size of the machine: address spaces, virtual pages in each, page frames, swap slots, pages of the shmem file.
     private static final int MMS = 2;
     private static final int VAS = 8;
     private static final int FRAMES = 12;
@@ -40,13 +35,11 @@ final class BulkMix {
 
     private static final int ROUNDS_PER_SNAPSHOT = 3;
 
-    /** The process that exists at boot. */
     private static final MmId MM = MmId.of(0);
 
     private final LiveRun run;
     private final RandomNumbers random;
 
-    /** The part of the machine that the script uses. */
     private final Bounds bounds;
 
     private BulkMix(LiveRun run, RandomNumbers random) {
@@ -55,7 +48,6 @@ final class BulkMix {
         this.bounds = partToUse(run.machine().bounds());
     }
 
-    /** A small machine with shmem and large folios. */
     static Bounds machine(RandomNumbers random) {
         return new Bounds(
                         MMS,
@@ -71,12 +63,10 @@ final class BulkMix {
                 .withDevices(1 + random.nextInt(2));
     }
 
-    /** The small machine, with contpte blocks of two or four PTEs. */
     static Bounds withContpte(RandomNumbers random) {
         return machine(random).withOrder(2).withCont(random.pick(List.of(2, 4)));
     }
 
-    /** The small machine, with extra frames that hold tags and are reserved on demand. Each serves four data frames. */
     static Bounds withTagStorage(RandomNumbers random) {
         int tagPages = FRAMES / 4;
         Region region = new Region(
@@ -87,17 +77,12 @@ final class BulkMix {
                 .withRegions(List.of(region));
     }
 
-    /**
-     * The script uses only the first few addresses, frames and slots of a large machine. Steps from the whole machine
-     * would seldom touch the same page.
-     */
+    /** Steps from the whole of a large machine would seldom touch the same page. */
     private static Bounds partToUse(Bounds whole) {
         return ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
     }
 
-    /** Fills the address space with private memory and shmem. Each round then takes single steps and bulk calls. */
     static void run(LiveRun run, RandomNumbers random) {
-        // The single steps have a random generator of their own.
         long seedOfSingleSteps = random.nextLong();
         BulkMix mix = new BulkMix(run, random);
         mix.leaveStaleTags();
@@ -109,13 +94,11 @@ final class BulkMix {
     private void leaveStaleTags() {
         run.take(new Mmap(MM, Va.of(0), VAS, Prot.RW, /* mte= */ true));
         run.take(new Bulk.Populate(MM, Va.of(0), VAS, Pfn.of(0), /* data= */ 2));
-        // SetTags divides each page into objects, and gives each object a tag.
         int objectsPerPage = random.pick(List.of(1, bounds.granules()));
         run.take(new Bulk.SetTags(MM, Va.of(0), VAS, objectsPerPage, /* tag= */ 15));
         run.take(new Bulk.Munmap(MM, Va.of(0), VAS));
     }
 
-    /** Maps private memory from address 0 on, and shmem after it. */
     private void fillAddressSpace() {
         int privatePages = VAS - random.nextInt(FILE_PAGES + 1);
         run.take(new Mmap(MM, Va.of(0), privatePages, Prot.RW, /* mte= */ random.nextBoolean()));
@@ -128,7 +111,6 @@ final class BulkMix {
         fillWithShmem(Va.of(privatePages), VAS - privatePages);
     }
 
-    /** Faults in folios from address 0 on. After each folio, a coin decides whether to go on. */
     private void faultInLargeFolios(int privatePages) {
         int folioPages = 1 << bounds.order();
         for (int va = 0; va + folioPages <= privatePages; va += folioPages) {
@@ -146,13 +128,11 @@ final class BulkMix {
         }
     }
 
-    /** Maps the shmem file from a random offset. Each page stays a hole, gets a tag, or goes to swap with a tag. */
     private void fillWithShmem(Va start, int pages) {
         Offset first = Offset.of(random.nextInt(FILE_PAGES - pages + 1));
         if (pages == 0 || !run.takeIfEnabled(new Shmem.Mmap(MM, start, pages, first, Prot.RW, /* mte= */ true))) {
             return;
         }
-        // KernelGoals supplies the steps of a whole action: here, the faults for a write, or a swap-out.
         KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);
@@ -173,7 +153,6 @@ final class BulkMix {
         Generator.RandomRun singleSteps =
                 new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(seedOfSingleSteps);
         Cleanup cleanup = Cleanup.withoutRandomChoices(run);
-        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
         boolean testsRejections = run.twin().comparison() == Compare.STATE;
         for (int round = 0; round < ROUNDS; round++) {
             singleSteps.takeSteps(run, /* steps= */ random.nextInt(6), testsRejections);

@@ -13,13 +13,7 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.function.Function;
 
-/**
- * A test script for the implementation's store of saved tags. It swaps out many tagged pages, and then
- * replaces some of them again and again. The store must therefore grow, and reuse the memory that it has freed.
- *
- * <p>The script uses bulk calls, which are whole system calls on a range of pages. {@code Bulk.SetTags} divides each
- * page into a given number of objects, and gives each object a tag up to a given highest tag.
- */
+/** Swaps out many tagged pages, and replaces some again and again, so that the tag store must grow and reuse memory. */
 final class BulkStress {
     private static final int ROUNDS = 3;
     private static final MmId MM = MmId.of(0);
@@ -27,12 +21,7 @@ final class BulkStress {
 
     private BulkStress() {}
 
-    /**
-     * Returns a factory for machines with a random swap configuration. A freed slot may wait in the swap slot cache,
-     * where it cannot be allocated again. So the machines have enough slots for each round to use new ones.
-     *
-     * @param granules the number of tags in a page
-     */
+    /** A freed slot may wait in the slot cache, so the machines have enough slots for each round to use new ones. */
     static Function<RandomNumbers, Bounds> machine(int pages, int granules) {
         return random -> new Bounds(
                 /* mms= */ 2,
@@ -45,7 +34,6 @@ final class BulkStress {
                 RandomBulkCalls.randomSwapProfile(random));
     }
 
-    /** Swaps out a range of tagged pages, replaces a part of it in each round, and finally brings everything back. */
     static void run(LiveRun run, RandomNumbers random) {
         int pages = run.machine().bounds().vas();
         int granules = run.machine().bounds().granules();
@@ -54,23 +42,19 @@ final class BulkStress {
         run.take(new Bulk.SetTags(MM, start, pages, /* objects= */ granules, /* tag= */ 15));
         run.take(new Bulk.SwapOut(MM, start, pages, SlotId.of(0)));
         for (int round = 0; round < ROUNDS; round++) {
-            // Replace between a quarter and a half of the pages.
             int len = pages / 4 + random.nextInt(pages / 4);
             Va va = Va.of(random.nextInt(pages - len + 1));
             run.take(new Bulk.Munmap(MM, va, len));
             mapAndFill(run, va, len, /* data= */ 2 + round);
-            // A store may compress tags. The more objects a page has, the larger the buffer that its tags need.
-            // First give all new pages a random number of objects, except that the last page keeps tag 0.
+            // A store may compress tags: the more objects a page has, the larger its buffer. The last page keeps tag 0.
             int randomObjects = random.nextLogUniform(granules);
             run.take(new Bulk.SetTags(MM, va, len - 1, randomObjects, /* tag= */ 1 + random.nextInt(15)));
-            // Then tag the first half again, and then the first quarter. These pages need the same sizes of buffer in
-            // every round, so the store can reuse freed buffers.
+            // These pages need the same sizes of buffer in every round, so the store can reuse freed buffers.
             run.take(new Bulk.SetTags(MM, va, len / 2, /* objects= */ 16 + round, /* tag= */ 15));
             run.take(new Bulk.SetTags(MM, va, len / 4, /* objects= */ granules, /* tag= */ 15 - round));
             run.take(new Bulk.SwapOut(MM, va, len, SlotId.of(0)));
         }
-        // Share some resident pages with a child, and swap them out from both processes. An implementation that saves
-        // tags whenever it unmaps a PTE then saves them twice, and must overwrite the first copy.
+        // A design that saves tags at each unmap saves a shared page twice, and must overwrite the first copy.
         run.take(new Bulk.SwapIn(MM, start, pages / 4, Pfn.of(0)));
         run.take(new Bulk.Fork(MM, CHILD));
         run.take(new Bulk.SwapOut(MM, start, pages, SlotId.of(0)));

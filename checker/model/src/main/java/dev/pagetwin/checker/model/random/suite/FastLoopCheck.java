@@ -18,10 +18,8 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * A test script that checks that the implementation really uses its fast loops. A <em>bulk call</em> is a whole system
- * call on a range of pages. The implementation runs it in a fast loop where it can, and otherwise falls back to a slow
- * path with the same result. So the other tests could pass without ever entering a loop. This script makes bulk calls
- * on ordinary private pages, and counts the PTEs that each loop has handled.
+ * Checks that bulk calls really use their fast loops, by counting PTEs. The slow path has the same result, so the other
+ * tests could pass without ever entering a loop.
  */
 final class FastLoopCheck {
     private static final MmId MM = MmId.of(0);
@@ -35,10 +33,7 @@ final class FastLoopCheck {
         this.run = run;
     }
 
-    /**
-     * A machine on which the fast loops apply. As on arm64, it saves tags at writeback, and does not clear ("scrub")
-     * the tags of every new page.
-     */
+    /** The fast loops need a machine that, like arm64, saves tags at writeback and does not scrub. */
     static Bounds machine(RandomNumbers random) {
         Profile profile = RandomBulkCalls.randomSwapProfile(random)
                 .withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
@@ -53,18 +48,13 @@ final class FastLoopCheck {
                 profile);
     }
 
-    /**
-     * Runs the script.
-     *
-     * @throws Unsupported if a loop leaves PTEs to the slow path
-     */
+    /** @throws Unsupported if a loop leaves PTEs to the slow path */
     static void run(LiveRun run, RandomNumbers random) {
         new FastLoopCheck(run).takeCalls(random);
     }
 
     private void takeCalls(RandomNumbers random) {
         int pages = FEWEST_PAGES + random.nextInt(MOST_PAGES - FEWEST_PAGES + 1);
-        // mremap moves the range between the addresses low and high.
         Va low = Va.of(random.nextInt(MOST_PAGES / 2));
         Va high = low.plus(MOST_PAGES + random.nextInt(MOST_PAGES / 2));
         Pfn frame = Pfn.of(random.nextInt(MOST_PAGES));
@@ -93,8 +83,7 @@ final class FastLoopCheck {
     }
 
     private void unmapByMremapAndMunmap(Va start, int pages, RandomNumbers random) {
-        // An mremap also unmaps ("zaps") pages. For example, it shrinks the range of pages 0 and 1 to one page, and
-        // moves it to page 2. That zaps two PTEs: page 1, which is cut off, and the old page 2, which is replaced.
+        // This mremap zaps two PTEs: the one that is cut off, and the one at the destination.
         boolean movesUp = random.nextBoolean();
         Va source = movesUp ? start : start.plus(1);
         Va destination = movesUp ? start.plus(2) : start;
@@ -102,11 +91,9 @@ final class FastLoopCheck {
         int newLength = 1;
         callAndExpectFastLoop(
                 new Bulk.Mremap(MM, source, oldLength, newLength, destination), FastLoop.ZAP, /* ptes= */ 2);
-        // Unmap the rest of the range.
         callAndExpectFastLoop(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 
-    /** Makes the call, and requires that the loop has handled exactly so many PTEs. */
     private void callAndExpectFastLoop(Bulk call, FastLoop loop, int ptes) {
         Implementation impl = run.twin().implementation();
         long before = impl.batchedPtes(loop);

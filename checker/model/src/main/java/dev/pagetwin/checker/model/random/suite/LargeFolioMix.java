@@ -32,23 +32,18 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * A test script for system calls on ranges that begin and end anywhere within adjacent large folios. Ordinary random
- * runs seldom test that: their machines have room for one or two folios, and their steps soon split these folios.
- *
- * <p>Each round maps three new folios at a random address, perhaps forks, puts each folio into a random state, makes up
- * to three calls, and frees everything.
+ * Makes calls on ranges that begin and end anywhere within adjacent large folios. Ordinary random runs seldom do: their
+ * machines have room for one or two folios, and their steps soon split these.
  */
 final class LargeFolioMix {
     private static final int ROUNDS = 4;
     private static final int FOLIOS = 3;
 
-    /** The number of pages in an address space. */
     private static final int VAS = 24;
 
     private static final MmId FIRST_MM = MmId.of(0);
     private static final MmId SECOND_MM = MmId.of(1);
 
-    /** What happens to a folio before the calls of a round. */
     private enum Preparation {
         PIN,
         BEGIN_MIGRATION,
@@ -56,7 +51,6 @@ final class LargeFolioMix {
         NOTHING
     }
 
-    /** A preparation is drawn from this list, so half of the folios stay as they are. */
     private static final List<Preparation> WEIGHTED_PREPARATIONS = List.of(
             Preparation.PIN,
             Preparation.BEGIN_MIGRATION,
@@ -73,7 +67,6 @@ final class LargeFolioMix {
         MREMAP
     }
 
-    /** A kind of call is drawn from this list, so a kind that is listed more often is more likely. */
     private static final List<CallKind> WEIGHTED_CALLS = List.of(
             CallKind.MPROTECT,
             CallKind.MPROTECT,
@@ -88,14 +81,12 @@ final class LargeFolioMix {
     private final RandomNumbers random;
     private final Cleanup cleanup;
 
-    /** Supplies the steps of whole actions, such as a swap-out or the rest of a system call. */
     private final KernelGoals goals;
 
     private final Generator.RandomRun randomSteps;
     private final int order;
     private final int folioPages;
 
-    /** The first address of this round's folios. */
     private Va start = Va.of(0);
 
     private LargeFolioMix(LiveRun run, RandomNumbers random) {
@@ -110,7 +101,6 @@ final class LargeFolioMix {
         this.folioPages = 1 << order;
     }
 
-    /** Draws a machine with folios of two or four pages. One machine in four has contpte blocks of two PTEs. */
     static Bounds machine(RandomNumbers random) {
         int order = 1 + random.nextInt(2);
         int folioPages = 1 << order;
@@ -157,7 +147,6 @@ final class LargeFolioMix {
         cleanup.appendReadBackAndTeardown();
     }
 
-    /** Maps the folios, each with a PMD or with PTEs, and tags some of their pages. */
     private void fill(MmId mm) {
         run.take(new Mmap(mm, start, FOLIOS * folioPages, Prot.RW, /* mte= */ !random.oneIn(3)));
         for (int first = 0; first < FOLIOS * folioPages; first += folioPages) {
@@ -169,7 +158,6 @@ final class LargeFolioMix {
         }
     }
 
-    /** Perhaps pins the folio at address {@code first}, begins to migrate it, or swaps it out and in again. */
     private void prepareFolio(MmId mm, Va first) {
         Pfn page = run.machine().alive(mm) ? run.machine().mm(mm).page(first) : null;
         Va va = first.plus(random.nextInt(folioPages));
@@ -184,8 +172,6 @@ final class LargeFolioMix {
             // If a PMD maps the folio, replace it with a migration entry.
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
         } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
-            // Enable tags on one page of the folio, and perhaps make it read-only. Then split the PMD mappings in all
-            // processes, swap the folio out, and swap it in again.
             cleanup.tryWholeCall(
                     new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             for (MmId owner : run.machine().mms().keys()) {
@@ -196,10 +182,7 @@ final class LargeFolioMix {
         }
     }
 
-    /**
-     * Swaps the whole folio in through a fault on one of its pages. The fault first reads the folio into the frames
-     * from {@code page} on, and then maps it. Random steps in between may change the folio's swap entries.
-     */
+    /** Random steps between the read and the mapping may change the folio's swap entries. */
     private void swapIn(MmId mm, Va va, Pfn page) {
         if (run.takeIfEnabled(new SwapIn.Lookup(mm, va))) {
             run.take(new LargeSwapIn.Read(mm, page, order, /* bypass= */ random.nextBoolean()));
@@ -209,13 +192,11 @@ final class LargeFolioMix {
         }
     }
 
-    /** A distance of fewer than {@code limit} pages. Half of the time it is rounded down to whole folios. */
     private int randomDistance(int limit) {
         int pages = random.nextInt(limit);
         return random.nextBoolean() ? pages : pages - pages % folioPages;
     }
 
-    /** Draws the first step of a system call on a random range within this round's folios. */
     private Op rangeCall(MmId mm) {
         int pages = FOLIOS * folioPages;
         int from = randomDistance(pages);
@@ -231,16 +212,13 @@ final class LargeFolioMix {
             case DONTFORK -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
             case MREMAP -> {
                 int distance = randomDistance(VAS);
-                // Half of the time the range keeps its length. Otherwise it may shrink, or grow by one page.
                 int newLen = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
                 yield new Mremap(mm, va, len, newLen, Va.of((va.index() + distance) % VAS));
             }
         };
     }
 
-    /** Takes up to two random single steps. */
     private void takeRandomSteps() {
-        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
         boolean testsRejections = run.twin().comparison() == Compare.STATE;
         randomSteps.takeSteps(run, random.nextInt(3), testsRejections);
     }

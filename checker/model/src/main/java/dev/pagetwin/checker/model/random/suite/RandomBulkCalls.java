@@ -18,26 +18,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Draws random bulk calls for the test scripts of this package. A bulk call is a whole system call on a range of pages,
- * taken as one step. This class also draws mmap and swapon, because later bulk calls need mappings and swap space.
- *
- * @param bounds the size of the simulated machine
- * @param pool the values from which the arguments are drawn
- */
+/** Draws bulk calls, and also mmap and swapon, because later bulk calls need mappings and swap space. */
 record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
-    /** If a call would have no effect, its arguments are drawn again, at most this many times. */
     private static final int REDRAWS = 12;
 
     /** One in so many ranges is made much longer, so that it may end beyond the address space. */
     private static final int OVERLONG_ONE_IN = 12;
 
-    /**
-     * The candidates for the arguments of a call: the calling processes, the addresses at which a range begins or ends,
-     * and the first page frame or swap slot to use. A value may be listed several times to make it likelier.
-     */
+    /** A value may be listed several times to make it likelier. */
     record ArgumentPool(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
-        /** All processes, addresses, frames and slots, each with a preference for number 0. */
         static ArgumentPool anywhere(Bounds bounds) {
             return new ArgumentPool(
                     mostlyFirst(bounds.mms()).stream().map(MmId::of).toList(),
@@ -46,7 +35,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
                     mostlyFirst(bounds.slots()));
         }
 
-        /** The numbers below {@code count}, with extra zeroes. For 4, the list is [0, 0, 0, 0, 1, 2, 3]. */
         private static List<Integer> mostlyFirst(int count) {
             int extraZeroes = count / 2 + 1;
             List<Integer> numbers = new ArrayList<>(Collections.nCopies(extraZeroes, 0));
@@ -57,7 +45,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
         }
     }
 
-    /** The kinds of call, each with its relative frequency. */
     private enum Kind {
         FORK(3),
         EXIT(1),
@@ -72,7 +59,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
         SWAPOFF(3),
         SWAPON(2);
 
-        /** Each kind as many times as its weight. */
         static final List<Kind> WEIGHTED = Stream.of(values())
                 .flatMap(kind -> Collections.nCopies(kind.weight, kind).stream())
                 .toList();
@@ -84,7 +70,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
         }
     }
 
-    /** Draws a swap configuration. With {@code scrub}, every zeroed page also gets zero tags. */
     static Profile randomSwapProfile(RandomNumbers random) {
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
@@ -94,8 +79,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
     }
 
     /**
-     * Draws a call of a random kind. Most random arguments give a call that changes nothing. So the arguments are
-     * usually drawn again until the call has an effect. One call in six keeps its first arguments regardless.
+     * Most random arguments give a call that changes nothing, so they are usually drawn again until it has an effect.
      */
     Op drawCall(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
@@ -108,7 +92,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
     }
 
     private static boolean hasNoEffect(Op call, Machine m) {
-        // A Machine is an immutable state. A call without effect returns the same object.
+        // A call without effect returns the same Machine object.
         return call.apply(m).machine() == m;
     }
 
@@ -161,9 +145,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
         };
     }
 
-    /**
-     * Usually {@code pages} or one more, and now and then much more. The result is between 1 and a whole address space.
-     */
     private int lengthNear(int pages) {
         boolean isOverlong = random.oneIn(OVERLONG_ONE_IN);
         int extraPages = random.nextInt(isOverlong ? bounds.vas() : 2);
@@ -175,7 +156,6 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
         return random.pick(others);
     }
 
-    /** An mremap that shrinks the range, keeps its size or adds a page. */
     private Op mremap(MmId mm, Va va, int len) {
         boolean mayShrink = random.oneIn(3);
         int newSize = mayShrink ? 1 + random.nextInt(len) : len + random.nextInt(2);

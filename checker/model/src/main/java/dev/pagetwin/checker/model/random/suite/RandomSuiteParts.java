@@ -26,12 +26,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Lists the runs of the implementation's test suite that consist mostly of random steps. The suite is divided into
- * {@link SuitePart}s, and each non-private method here adds the runs of the part with the same name.
- *
- * <p>A <em>design</em> is an implementation under test. A <em>preset</em> is a machine with its allowed operations. A
- * {@link RunSchedule} is an endless series of runs for one design, from which {@link SuiteRuns} takes a few: replays of
- * known bugs, short runs on small machines, and long stress runs on large machines.
+ * The mostly random runs of the test suite. Each non-private method adds those of the {@link SuitePart} of its name.
  */
 final class RandomSuiteParts {
     private static final Predicate<Preset> EVERY_PRESET = _ -> true;
@@ -40,16 +35,14 @@ final class RandomSuiteParts {
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
 
-    /** Selects the presets for ADI, the memory tagging of SPARC. */
     private static final Predicate<Preset> HAS_ADI = preset -> preset.name().contains("adi");
 
-    /** Selects three stress runs: with many swap slots, with 64 KB pages (4096 granules), and with two swap devices. */
     private static final List<Predicate<Bounds>> SWAP_STRESS_RUNS = List.of(
             bounds -> bounds.slots() == 4096 && bounds.mms() > 1,
             bounds -> bounds.granules() == 4096,
             bounds -> bounds.devices() > 1);
 
-    /** Selects two stress runs. In the first, a folio fills one contpte block. In the second, it spans several. */
+    /** In the first, a folio fills one contpte block. In the second, it spans several. */
     private static final List<Predicate<Bounds>> CONTPTE_STRESS_RUNS = List.of(
             bounds -> ptesPerBlock(bounds) == 32 && folioPages(bounds) == ptesPerBlock(bounds),
             bounds -> ptesPerBlock(bounds) > 1 && folioPages(bounds) > ptesPerBlock(bounds));
@@ -59,7 +52,6 @@ final class RandomSuiteParts {
 
     private RandomSuiteParts() {}
 
-    /** Tests the reference implementation in all presets. */
     static void coreMm(SuiteRuns runs) {
         List<Preset> presets = Presets.forRandomTests();
         List<SeededBugRun> knownBugs = SeededBugRun.committed();
@@ -70,10 +62,7 @@ final class RandomSuiteParts {
         runs.addFirstRuns(extraRuns, /* count= */ 50 * easilyMissed.size());
     }
 
-    /**
-     * The small presets that enable an operation which no other small preset has. They get extra runs, since a search
-     * over all presets would reach that operation only by luck.
-     */
+    /** Such presets get extra runs, since a search over all presets would reach such an operation only by luck. */
     private static List<Preset> presetsWithUniqueOperation() {
         List<Preset> small =
                 Presets.forRandomTests().stream().filter(Preset::isTiny).toList();
@@ -85,7 +74,6 @@ final class RandomSuiteParts {
                 .toList();
     }
 
-    /** Tests the ways of keeping a page's tags while the page is in swap. */
     static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
             runs.addReplaysAndRandomRuns(comparingFullState(store, HAS_SWAP), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
@@ -99,8 +87,7 @@ final class RandomSuiteParts {
         }
         runs.addReplaysAndRandomRuns(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* shortRuns= */ 200);
         runs.addReplaysAndRandomRuns(allowingSafeChoices(AdiDesign.REPAIRED, HAS_SWAP), /* shortRuns= */ 60);
-        // The MTE swap patches of 2020, even with their fixes, rely on the kernel of that time, which frees a swap slot
-        // only after it has set the PTE. So they run only in these presets.
+        // The 2020 patches rely on the kernel of that time, which frees a slot only after it has set the PTE.
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
                 .map(Presets::get)
                 .toList();
@@ -109,10 +96,6 @@ final class RandomSuiteParts {
                 /* count= */ 40);
     }
 
-    /**
-     * Tests contpte as merged in Linux, a variant for CPUs that need no TLB flush to form or split a block (BBML3), and
-     * a variant without PTE batching.
-     */
     static void contpte(SuiteRuns runs) {
         runs.addReplaysAndRandomRuns(
                 comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* shortRuns= */ 300, CONTPTE_STRESS_RUNS);
@@ -120,18 +103,15 @@ final class RandomSuiteParts {
         runs.addReplaysAndRandomRuns(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* shortRuns= */ 36);
     }
 
-    /** Tests unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. */
     static void tagStorage(SuiteRuns runs) {
         List<Preset> layouts = TagStorageLayouts.presets();
         runs.addFirstRuns(
                 new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
     }
 
-    /** Tests the code that calls a design's <em>hooks</em> (its methods), with designs that are known to be correct. */
     static void hookAdapters(SuiteRuns runs) {
         Design savesTagsInBuffers = loadHooks(BufferHooks.class);
         runs.addReplaysAndRandomRuns(allowingSafeChoices(savesTagsInBuffers, EVERY_PRESET), /* shortRuns= */ 40);
-        // The script BulkMix alternates random steps with whole system calls on ranges of pages.
         runs.addScriptedRuns("bulk-mix", savesTagsInBuffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
 
         Design foldsContpte = loadHooks(FoldingHooks.class);
@@ -140,22 +120,16 @@ final class RandomSuiteParts {
         Design zeroesTagsWithData = loadHooks(MteScrubbing.class);
         runs.addReplaysAndRandomRuns(allowingSafeChoices(zeroesTagsWithData, HAS_SWAP), /* shortRuns= */ 10);
 
-        // The last two designs manage tag storage. The eager design releases a block as soon as no page has its tags
-        // there. The lazy design keeps the block until the memory is needed for data.
         Design eagerBlocks = loadHooks(EagerBlockHooks.class);
         runs.addReplaysAndRandomRuns(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.addRunsWithSnapshots(allowingSafeChoices(lazyBlocks, HAS_TAG_STORAGE), /* count= */ 80);
-        // After each step, Compare.PROGRESS frees all memory in a copy of the state, to look for leaks. It then asks
-        // the lazy design to release all the blocks that it has kept, so add a few such runs.
+        // Only Compare.PROGRESS asks the lazy design to release the blocks that it has kept.
         runs.addFirstRuns(
                 RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
     }
 
-    /** Tests that the implementation calls every hook, and with the right arguments. */
     static void hookCalls(SuiteRuns runs) {
-        // TrackingHooks keeps a copy of the state, which it updates only from the arguments of its hooks. A missing
-        // call or a wrong argument makes that copy differ from the specification.
         Design tracking = loadHooks(TrackingHooks.class);
         runs.addReplaysAndRandomRuns(allowingSafeChoices(tracking, EVERY_PRESET), /* shortRuns= */ 200);
         runs.addScriptedRuns("large-folios", tracking, /* count= */ 40, LargeFolioMix::machine, LargeFolioMix::run);
@@ -163,7 +137,7 @@ final class RandomSuiteParts {
         runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);
     }
 
-    /** Tests, for several designs, saving and restoring the state during a run. BulkMix takes snapshots itself. */
+    /** BulkMix takes snapshots itself. */
     static void snapshots(SuiteRuns runs) {
         runs.addRunsWithSnapshots(comparingFullState(Reference.MTE, EVERY_PRESET), /* count= */ 350);
         for (Design store : STORES) {
@@ -175,7 +149,6 @@ final class RandomSuiteParts {
         runs.addRunsWithSnapshots(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* count= */ 60);
     }
 
-    /** The size of a contpte block; 0 without contpte. */
     private static int ptesPerBlock(Bounds bounds) {
         return bounds.cont();
     }
@@ -184,17 +157,14 @@ final class RandomSuiteParts {
         return 1 << bounds.order();
     }
 
-    /** A schedule in which the design's state must equal the specification's after each step. */
     private static RunSchedule comparingFullState(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.forPresetsMatching(design, Compare.STATE, isRelevant);
     }
 
-    /** A schedule in which the design may make other choices than the specification, as long as they are safe. */
     private static RunSchedule allowingSafeChoices(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, isRelevant);
     }
 
-    /** Loads a class of hooks as a design, in the way that a user's class is loaded. */
     private static Design loadHooks(Class<? extends DesignHooks> hooks) {
         return SuiteDesigns.load(hooks, /* parameters= */ "");
     }

@@ -15,23 +15,10 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * Lists the runs of the implementation's test suite that follow hand-written scripts. The suite is divided into
- * {@link SuitePart}s, and each non-private method here adds the runs of the part with the same name. Each call of
- * {@link SuiteRuns#addScriptedRuns} gives a label for reports, a design, the number of runs, a function that draws the
- * machine, and the script.
- *
- * <p>A <em>design</em> is an implementation under test, and a <em>store</em> is a design that differs from the
- * reference only in where it keeps the tags of swapped pages. A <em>bulk call</em> is a whole system call on a range of
- * pages, which the implementation may run in a fast loop instead of step by step.
- */
+/** The scripted runs of the test suite. Each non-private method adds those of the {@link SuitePart} of its name. */
 final class ScriptedSuiteParts {
     private ScriptedSuiteParts() {}
 
-    /**
-     * Runs three scripts. {@link BulkMix} alternates bulk calls with random steps. {@link BulkEdges} makes calls across
-     * the boundaries in the implementation's data structures. {@link BulkStress} fills swap with pages of real size.
-     */
     static void bulkCalls(SuiteRuns runs) {
         runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 300, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 20, BulkMix::withTagStorage, BulkMix::run);
@@ -63,17 +50,13 @@ final class ScriptedSuiteParts {
         BulkMix.run(run.restrictedTo(isLargeSwapIn.negate()), random);
     }
 
-    /**
-     * A store may keep tags in a slab, which grows in chunks of 8 KB and lists them in a table that starts with room
-     * for four. There is one run for each page size: 64K, 16K and 4K.
-     */
+    /** A slab grows in chunks of 8 KB, which it lists in a table that starts with room for four. */
     private static void addRunsThatGrowTheSlab(SuiteRuns runs, Design store) {
         addBulkStress(runs, store, /* count= */ 1, /* pages= */ 20, /* granules= */ 4096); // 5 chunks: the table grows
         addBulkStress(runs, store, /* count= */ 1, /* pages= */ 36, /* granules= */ 1024); // 3 chunks
         addBulkStress(runs, store, /* count= */ 1, /* pages= */ 80, /* granules= */ 256); // 2 chunks
     }
 
-    /** Checks that bulk calls do use their fast loops: {@link FastLoopCheck} counts the PTEs that each loop handles. */
     static void fastLoops(SuiteRuns runs) {
         // The fast loop of swap-in asks the store whether a slot has saved tags. These two stores can answer that.
         for (Design store : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
@@ -86,7 +69,6 @@ final class ScriptedSuiteParts {
                 "large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
     }
 
-    /** Tests the code that runs only when a data structure grows beyond a certain size. */
     static void sizeThresholds(SuiteRuns runs) {
         addRunsThatSpillTags(runs);
         addRunsWithFrameTagsInSlab(runs);
@@ -107,10 +89,7 @@ final class ScriptedSuiteParts {
                         SizeThresholdScripts.sharingOfLargeFolio(random).forEach(run::take));
     }
 
-    /**
-     * {@link MteSpilled} keeps the saved tags of a given number of pages in memory, and spills the rest to a file. It
-     * lists the pages in memory in a queue, which has to grow if there are more than 16.
-     */
+    /** {@link MteSpilled} lists its pages in memory in a queue, which has to grow if there are more than 16. */
     private static void addRunsThatSpillTags(SuiteRuns runs) {
         for (int pagesInMemory : List.of(0, 3, 24)) {
             String constructorArguments = "(" + pagesInMemory + ")";

@@ -30,26 +30,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Machines and test scripts for data structures that change their representation above a certain size. Nearly all other
- * test machines lie below these sizes, and those here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs
- * them, and some of jqwik's chains begin with one. There are three cases:
- *
- * <ul>
- *   <li>With many frames, their tags move from a flat array to a slab.
- *   <li>With many PTEs, pins and shmem offsets move from arrays to hash tables.
- *   <li>With a large folio, a reference count no longer fits in a byte.
- * </ul>
+ * Machines and scripts just above the sizes at which data structures change form: frame tags move to a slab, pins and
+ * shmem offsets move to hash tables, and a reference count outgrows a byte.
  */
 public final class SizeThresholdScripts {
-    /** The number of granules in a 64K page. A granule is the 16 bytes that share one tag. */
     static final int GRANULES_64K = 4096;
 
     /** A tag has 4 bits. */
     private static final int TAG_BYTES_64K = GRANULES_64K / 2;
 
     /**
-     * A few more 64K pages than the flat array of {@link TagMemory} has room for, so that it uses a slab instead. If
-     * all these pages are tagged, the slab also outgrows its first chunk of memory.
+     * Too many 64K pages for the flat array of {@link TagMemory}. If all are tagged, the slab also outgrows its first
+     * chunk.
      */
     static final int FRAMES_FOR_SLAB = TagMemory.MAX_FLAT_BYTES / TAG_BYTES_64K + 4;
 
@@ -60,7 +52,7 @@ public final class SizeThresholdScripts {
 
     private SizeThresholdScripts() {}
 
-    /** One of the three cases. The slab has the most code, and many PTEs cost the most time. */
+    /** The slab has the most code, and many PTEs cost the most time. */
     public static Opening anyOpening(RandomNumbers random) {
         return switch (random.nextInt(8)) {
             case 0 -> {
@@ -76,12 +68,11 @@ public final class SizeThresholdScripts {
         };
     }
 
-    /** The usual machine of the script {@link BulkMix}, with enough 64K pages that their tags are kept in a slab. */
     static Bounds machineWithTagsInSlab(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
     }
 
-    /** The machine for {@link #sharingAndPinning}. Its PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
+    /** The PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
     static Bounds machineWithManyPtes(RandomNumbers random) {
         int ptesPerProcess = Va.MAX;
         return new Bounds(
@@ -96,11 +87,7 @@ public final class SizeThresholdScripts {
                 .withOffsets(4);
     }
 
-    /**
-     * Creates shmem mappings and a pin, so that both hash tables get entries. Forks hand the mappings to the last
-     * process, which has the highest PTEs of the machine. Each {@code Snapshot} step saves and restores the
-     * implementation's state.
-     */
+    /** Gives both hash tables entries, and forks them to the last process, which has the highest PTEs. */
     static List<Op> sharingAndPinning(Bounds bounds, RandomNumbers random) {
         List<Op> ops = new ArrayList<>();
         // Any process but the first and the last.
@@ -112,7 +99,6 @@ public final class SizeThresholdScripts {
         Va residentPage = privateStart.plus(2);
         Va lastAddress = Va.of(bounds.vas() - 1);
 
-        // Replace the initial process by the parent.
         ops.add(new Bulk.Snapshot());
         ops.add(new Fork(MmId.of(0), parent));
         ops.add(new Exit(MmId.of(0)));
@@ -121,7 +107,6 @@ public final class SizeThresholdScripts {
         ops.add(new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true));
         ops.add(new Shmem.Mmap(parent, lastAddress, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false));
 
-        // Fill three private pages, and swap out the first two.
         ops.add(new Mmap(parent, privateStart, /* len= */ 3, Prot.RW, /* mte= */ true));
         ops.add(new Bulk.Populate(parent, privateStart, /* len= */ 3, Pfn.of(0), /* data= */ 1));
         ops.add(new Bulk.SwapOut(parent, privateStart, /* len= */ 2, SlotId.of(0)));
@@ -141,7 +126,6 @@ public final class SizeThresholdScripts {
         return ops;
     }
 
-    /** The machine for {@link #sharingOfLargeFolio}, with room for two folios of 128 pages. */
     static Bounds machineWithLargeFolios(RandomNumbers random) {
         return new Bounds(
                         /* mms= */ 3,
@@ -155,10 +139,7 @@ public final class SizeThresholdScripts {
                 .withOrder(FOLIO_ORDER);
     }
 
-    /**
-     * Shares a folio of 128 pages by fork, so that its reference count reaches 256 and outgrows a byte. Then unmaps
-     * parts of the folio. After each call, the implementation's state is saved and restored.
-     */
+    /** Shares a folio of 128 pages by fork, so that its reference count reaches 256 and outgrows a byte. */
     static List<Op> sharingOfLargeFolio(RandomNumbers random) {
         MmId mm = MmId.of(0);
         int pages = FOLIO_PAGES;

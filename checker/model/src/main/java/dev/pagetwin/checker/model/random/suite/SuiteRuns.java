@@ -24,22 +24,12 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
-/**
- * Collects the runs of one part of the test suite ({@link SuitePart}). A run takes steps on both the specification and
- * a <em>design</em> (an implementation under test). Each run gets its seed from the suite's seed and its own number.
- *
- * <p>A run either follows a hand-written script, or comes from a {@link RunSchedule}, which is an endless series of
- * runs. The series starts with <em>replays</em> of the steps that expose known bugs. It goes on with <em>short
- * runs</em> on small machines, and a few long <em>stress runs</em> on large machines.
- */
+/** Collects the runs of one {@link SuitePart}. Each gets its seed from the suite's seed and its own number. */
 final class SuiteRuns {
     private static final int MAX_STEPS = 5_000;
     private static final int STEPS_PER_SNAPSHOT = 3;
 
-    /**
-     * Runs with snapshots start this far into a schedule's short runs. The first short runs may include some that test
-     * races by repeating steps on the implementation alone, and that does not work with snapshots.
-     */
+    /** The first short runs may repeat steps on the implementation alone, which does not work with snapshots. */
     private static final int SHORT_RUNS_SKIPPED = 1_000;
 
     private final long seed;
@@ -53,24 +43,16 @@ final class SuiteRuns {
         return List.copyOf(runs);
     }
 
-    /** Returns a preset (a machine size with a set of allowed operations) that allows every operation. */
     static Preset presetWithAllOperations(String name, Bounds bounds) {
-        // The empty set disables no operation.
         return new Preset(name, "a machine of the suite", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
-    /** Adds the first {@code count} runs of a schedule. */
     void addFirstRuns(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             runs.add(schedule.planRun(number, nextSeed()));
         }
     }
 
-    /**
-     * Adds all replays of a schedule, and its first {@code shortRuns} short runs, leaving out mutants and activity
-     * runs. Then adds one stress run for each of the {@code stressMachines}, on the first large machine that the
-     * predicate accepts.
-     */
     void addReplaysAndRandomRuns(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
         addFirstRuns(schedule, schedule.replayCount());
         for (int index = 0; index < shortRuns; index++) {
@@ -85,10 +67,7 @@ final class SuiteRuns {
         addReplaysAndRandomRuns(schedule, shortRuns, /* stressMachines= */ List.of());
     }
 
-    /**
-     * Adds replays and then short runs, {@code count} in all. Each run takes a <em>snapshot</em> at boot and after
-     * every few steps: it saves the implementation's state, and restores it again.
-     */
+    /** Each run saves and restores the implementation's state at boot and after every few steps. */
     void addRunsWithSnapshots(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             PlannedRun original = number < schedule.replayCount()
@@ -106,13 +85,7 @@ final class SuiteRuns {
         }
     }
 
-    /**
-     * Adds {@code count} runs of a script. Each run ends by reading back and freeing all memory.
-     *
-     * @param name the name of the runs' machine in reports
-     * @param machine draws the size of the machine, anew for each run
-     * @param script takes the steps of a run
-     */
+    /** Each run draws its own machine, and ends with the cleanup. */
     void addScriptedRuns(
             String name,
             Design design,
@@ -124,10 +97,8 @@ final class SuiteRuns {
             // The machine gets another seed than the script, so that their random draws are independent.
             long machineSeed = ~runSeed;
             Bounds bounds = machine.apply(RandomNumbers.of(machineSeed));
-            // Adopt the design's own settings for when tags are saved and zeroed.
             Preset preset = DesignPresets.withProfileOfDesign(presetWithAllOperations(name, bounds), design);
             Compare compare = mayDifferFromReference(design) ? Compare.REFINEMENT : Compare.STATE;
-            // FRESH says that the steps are newly generated, and not replayed from an earlier run.
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
                     // Comparing the whole states of a large machine is slow, so do it only every few steps.
@@ -139,7 +110,6 @@ final class SuiteRuns {
         }
     }
 
-    /** Whether the design may make other choices than the reference, as long as these are safe. */
     private static boolean mayDifferFromReference(Design design) {
         boolean isLoadedLikeUserClass = SuiteDesigns.contains(design);
         boolean restoresTagsInSwapCache = design == Mte2020Design.CACHED;

@@ -7,16 +7,10 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
-/**
- * Small test machines with unusual layouts of dynamic tag storage, which is RAM that holds either tags or data.
- *
- * <p>A {@link Region} has data pages ({@code mem}) and the pages for their tags. Each tag page serves {@code ratio}
- * data pages, and tag pages are reserved in blocks. The {@link Claim} policy says when a block is reserved for tags.
- */
+/** Small test machines with unusual layouts of dynamic tag storage. */
 final class TagStorageLayouts {
     private TagStorageLayouts() {}
 
-    /** The machines, each with all operations allowed. */
     static List<Preset> presets() {
         Region fromFrameTwo = new Region(
                 /* memStart= */ 2,
@@ -62,7 +56,6 @@ final class TagStorageLayouts {
                 layout(Claim.ALWAYS, ordinary));
     }
 
-    /** A small machine with these regions and this policy. It has folios of up to 4 pages, and 2 pages of shmem. */
     private static Preset layout(Claim claim, Region... regions) {
         Bounds bounds = new Bounds(
                 /* mms= */ 2,

@@ -27,7 +27,6 @@ public record Arrow(DiagramState from, DiagramState to) implements Comparable<Ar
         return ORDER.compare(this, other);
     }
 
-    /** The inverse of {@link #id}. */
     static Arrow parse(String id) {
         String[] states = id.toUpperCase(Locale.ROOT).split("-");
         return new Arrow(DiagramState.valueOf(states[0]), DiagramState.valueOf(states[1]));

@@ -19,49 +19,29 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds out which arrows to draw in the state diagrams. A diagram follows one kind of object, such as a PTE. An
- * {@link Arrow} is a change of that object's state, such as "present" to "swap entry". For each arrow, the search also
- * finds a shortest sequence of steps that ends with that change.
- *
- * <p>The search is breadth first, over the specification's states in one <em>preset</em> (a machine size with a set of
- * operations). A {@link Projection} holds the diagram state of every object. Comparing the projections before and after
- * a step gives that step's arrows. The search of the command {@code explore} cannot be reused, since it stores no
- * edges.
- *
- * <p>The specification has no {@code PTE_CONT} bit. So in a preset with contpte, the implementation takes each step
- * too.
+ * Finds the arrows of the state diagrams, each with a shortest trace, by a breadth-first search of one preset.
+ * {@code explore} cannot be reused, since it stores no edges. The specification has no {@code PTE_CONT}, so with
+ * contpte the implementation takes each step too.
  */
 final class ArrowSearch {
-    /**
-     * A state that waits to be expanded.
-     *
-     * @param machine the specification's state
-     * @param kernelSnapshot the implementation's state; null without contpte
-     * @param steps the steps from boot to this state
-     */
+    /** {@code kernelSnapshot} is null without contpte. */
     private record Node(
             Machine machine,
             Projection projection,
             @Nullable Snapshot kernelSnapshot,
             List<Op> steps) {}
 
-    /**
-     * The key of a visited state. Besides the specification's state, it says which contpte blocks are folded (have
-     * {@code PTE_CONT}) in the implementation.
-     */
+    /** The key also says which contpte blocks the implementation has folded. */
     private record Visited(Machine machine, List<DiagramState> contpteBlocks) {}
 
     private record ArrowByOperation(Arrow arrow, Class<? extends Op> operation) {}
 
     private final Preset preset;
 
-    /** Every step that the preset allows, except {@code stg}: each operation with each combination of arguments. */
     private final List<Op> possibleSteps;
 
-    /** The implementation's state. Before each step, it is restored from the snapshot in a {@link Node}. */
     private final Kernel kernel;
 
-    /** Runs steps on {@link #kernel}. */
     private final Implementation implementation;
 
     private final Set<Visited> visited = new HashSet<>();
@@ -70,7 +50,7 @@ final class ArrowSearch {
 
     private ArrowSearch(Preset preset) {
         this.preset = preset;
-        // Leave out stg, which stores a tag. No diagram shows the value of a tag, so it would only multiply the states.
+        // No diagram shows the value of a tag, so stg would only multiply the states.
         this.possibleSteps = preset.alphabet().stream()
                 .flatMap(List::stream)
                 .filter(op -> !(op instanceof Stg))
@@ -80,8 +60,7 @@ final class ArrowSearch {
     }
 
     /**
-     * Expands the first {@code states} states of the preset. For each pair of an arrow and an operation that causes it,
-     * returns a shortest <em>trace</em>: the steps from boot up to that operation.
+     * Expands the first {@code states} states. Returns a shortest trace for each arrow and operation that causes it.
      */
     static List<ArrowTrace> run(Preset preset, int states) {
         ArrowSearch search = new ArrowSearch(preset);
@@ -92,7 +71,6 @@ final class ArrowSearch {
         return List.copyOf(search.shortest.values());
     }
 
-    /** Takes each step that the state allows. */
     private void expand(Node node) {
         for (Op op : possibleSteps) {
             boolean isEnabled = op.guard(node.machine()) == null;
@@ -102,9 +80,6 @@ final class ArrowSearch {
         }
     }
 
-    /**
-     * Takes one step. If it is the first step of its operation to cause an arrow, records its trace as the shortest.
-     */
     private void take(Node node, Op op) {
         Machine after = op.step(node.machine()).machine();
         boolean changesNothing = after == node.machine();
@@ -115,8 +90,7 @@ final class ArrowSearch {
         if (snapshot != null) {
             kernel.restore(snapshot);
             implementation.run(op);
-            // A write to one page of a contpte block may make the block's other PTEs dirty too. Copy any such dirty
-            // bits from the implementation into the specification's state.
+            // A write to one page of a contpte block may make the block's other PTEs dirty too.
             after = implementation.withSpreadDirtyBits(after);
         }
         List<Op> steps = new ArrayList<>(node.steps());
@@ -127,10 +101,7 @@ final class ArrowSearch {
         }
     }
 
-    /**
-     * Queues a state if it is new, and returns its projection. With contpte, {@link #kernel} must be in the state after
-     * the same steps, since the implementation's half of the state is read from there.
-     */
+    /** With contpte, {@link #kernel} must be in the state after the same steps, since its PTEs are read. */
     private Projection enqueueIfNew(Machine m, List<Op> steps) {
         boolean contpte = preset.bounds().cont() > 0;
         Projection projection = contpte ? Projection.of(m, implementation.rawPtesByAddress(m)) : Projection.of(m);

@@ -7,11 +7,8 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 
-/**
- * Steps from boot, of which the last takes an {@link Arrow} of a state diagram. They prove that the arrow can occur.
- */
+/** Steps from boot, of which the last takes an {@link Arrow}. They prove that the arrow can occur. */
 public record ArrowTrace(Arrow arrow, Preset preset, List<Op> steps) {
-    /** The operation that takes the arrow. */
     public OpKind operation() {
         return Ops.kindOf(steps.getLast());
     }

@@ -4,11 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/**
- * The state diagrams that pagetwin draws to explain its model. Each diagram shows the states of one kind of object,
- * such as a PTE, and ignores the rest of the machine. A constant has the title and the introduction that are printed
- * with its diagram. The diagram's boxes are {@link DiagramState}s.
- */
+/** The state diagrams that explain the model, each of one kind of object, such as a PTE. */
 public enum Diagram {
     OVERVIEW("Where a page's tags are", """
             A swap device stores data, but no tags. So the kernel saves a page's tags under its swap slot, and every
@@ -53,22 +49,17 @@ public enum Diagram {
         return title;
     }
 
-    /** What the diagram follows and shows, as a paragraph of plain text. */
     public String introduction() {
         return introduction;
     }
 
-    /** The diagram's states, in the order of their declaration. */
     public List<DiagramState> states() {
         return Stream.of(DiagramState.values())
                 .filter(state -> state.diagram() == this)
                 .toList();
     }
 
-    /**
-     * The command {@code pagetwin linux conform} compares the model with a running kernel. This returns the reason why
-     * it cannot observe this diagram's states in the kernel, or an empty string if it can.
-     */
+    /** Why {@code linux conform} cannot observe this diagram's states in a kernel, or empty if it can. */
     public String whyNotCompared() {
         return this == TAG_STORAGE ? "No released kernel has dynamic tag storage." : "";
     }

@@ -2,15 +2,8 @@ package dev.pagetwin.checker.model.report.diagram;
 
 import java.util.Locale;
 
-/**
- * The boxes of the state diagrams. A box is one state of an object such as a PTE, a page or a swap slot. Each constant
- * has its {@link Diagram}, the label in the box, and an explanation for the reader. {@link Projection} decides which
- * state an object is in.
- *
- * <p>The order of the constants affects where the boxes are drawn.
- */
+/** The boxes of the state diagrams. The order of the constants affects where they are drawn. */
 public enum DiagramState {
-    // Where the tags of one address are.
     TAGS_IN_PAGE(Diagram.OVERVIEW, "tags in the page", "The page has PG_mte_tagged, and nothing is saved for it."),
     TAGS_IN_BOTH(
             Diagram.OVERVIEW,
@@ -18,19 +11,16 @@ public enum DiagramState {
             "The page is in the swap cache, and its slot has saved tags. The page's own tags may be newer."),
     TAGS_SAVED(Diagram.OVERVIEW, "only saved, by swap slot", "The page is gone, or was read back and has no tags yet."),
 
-    // One page table entry.
     PTE_NONE(Diagram.PTE, "none", "Nothing is mapped. The PTE of a swapped shmem page is none too."),
     PTE_PRESENT(Diagram.PTE, "present", "It is writable, read-only or PROT_NONE. The zero page counts too."),
     PTE_SWAP(Diagram.PTE, "swap entry", "It names a swap slot, and remembers whether the page was exclusive."),
     PTE_MIGRATION(Diagram.PTE, "migration entry", "The folio is locked for a migration or split. Faults wait."),
 
-    // One page frame, and whether its tags are initialised.
     PAGE_FREE(Diagram.PAGE, "free", "The frame belongs to no folio."),
     PAGE_UNTAGGED(Diagram.PAGE, "untagged", "The tags are undefined, so no PTE may expose them."),
     PAGE_LOCKED(Diagram.PAGE, "PG_mte_lock", "One task is initialising the tags. Others wait."),
     PAGE_TAGGED(Diagram.PAGE, "PG_mte_tagged", "The tags are valid."),
 
-    // One swap slot. It is kept in use by swap entries, by a page that is in memory, or by both.
     SLOT_FREE(
             Diagram.SLOT,
             "free",
@@ -42,7 +32,6 @@ public enum DiagramState {
     SLOT_PAGE(Diagram.SLOT, "page only", "The swap count is 0, but such a page keeps the slot."),
     SLOT_ENTRIES(Diagram.SLOT, "entries only", "The page is swapped out. The device has its data."),
 
-    // The tags that were saved at swap-out for one swap slot.
     SAVED_NONE(Diagram.SAVED_TAGS, "no saved tags", "The slot is not in use, or no tags were saved for it."),
     SAVED_ONE(Diagram.SAVED_TAGS, "saved, 1 swap entry", "One PTE, or the shmem file, needs the tags."),
     SAVED_SHARED(
@@ -54,7 +43,6 @@ public enum DiagramState {
             "saved, no swap entry",
             "A page keeps the slot. If it stays clean, reclaim can drop it without another writeback."),
 
-    // One block of dynamic tag storage: RAM that holds the tags of other pages, or is lent out for ordinary data.
     BLOCK_FREE(Diagram.TAG_STORAGE, "free", "The block holds neither data nor tags."),
     BLOCK_CLAIMED(
             Diagram.TAG_STORAGE, "being claimed", "A reservation waits for the block. Any data must migrate out."),
@@ -64,7 +52,6 @@ public enum DiagramState {
             "holds data",
             "A frame of the block is allocated, for a page that cannot expose tags."),
 
-    // One contpte block: an aligned group of PTEs that can share a TLB entry.
     CONT_EMPTY(Diagram.CONTPTE, "no present PTE", "No PTE of the block is present. PMD mappings are left out."),
     CONT_FOLDED(Diagram.CONTPTE, "folded", "Every PTE has PTE_CONT, so a TLB may hold one entry for all."),
     CONT_UNFOLDED(Diagram.CONTPTE, "unfolded", "Some PTE is present, and none has PTE_CONT.");
@@ -88,12 +75,10 @@ public enum DiagramState {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The text in the box. */
     public String label() {
         return label;
     }
 
-    /** The explanation of the state, in one or two sentences. */
     public String meaning() {
         return meaning;
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The page frame and the swap slot that hold the content of an address. Each is null if there is none. */
+/** The frame and the swap slot that hold the content of an address. Each is null if there is none. */
 public record PagePlace(@Nullable Pfn frame, @Nullable SlotId slot) {
     /** Follows the PTE or the shmem file, and then the swap cache. */
     public static PagePlace of(Machine m, MmId mm, Va va) {

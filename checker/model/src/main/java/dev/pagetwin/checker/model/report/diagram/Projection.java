@@ -17,19 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Reduces the model machine to what the state diagrams show of it. There is a diagram for each kind of object: PTEs,
- * pages, swap slots and so on. A projection holds the {@link DiagramState} of each object, such as "this PTE is a swap
- * entry".
- *
- * <p>If a step changes an object's state, the object has followed an {@link Arrow} of its diagram. {@link #arrowsTo}
- * finds these arrows by comparing the projections before and after the step.
- */
+/** The {@link DiagramState} of each object of a machine. Comparing two projections gives a step's {@link Arrow}s. */
 public final class Projection {
-    /**
-     * The state of each object, or null while its diagram has no state for it. All machines of one size list their
-     * objects in the same order.
-     */
+    /** Null while an object has no state in its diagram. All machines of one size have the same order. */
     private final List<@Nullable DiagramState> states = new ArrayList<>();
 
     private Projection() {}
@@ -56,11 +46,7 @@ public final class Projection {
         return projection;
     }
 
-    /**
-     * Projects a machine with contpte onto every diagram.
-     *
-     * @param rawPtes the bits of the implementation's PTEs. A key such as {@code "A v0"} means address 0 of process A
-     */
+    /** For a machine with contpte. {@code rawPtes} has keys such as {@code "A v0"}. */
     public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
         int ptesPerBlock = m.bounds().cont();
@@ -73,7 +59,6 @@ public final class Projection {
         return projection;
     }
 
-    /** Projects the state after one step of a run onto every diagram. */
     public static Projection of(RecordedRun run, int step) {
         RecordedRun.StepSnapshot snapshot = run.snapshots().get(step);
         Machine m = snapshot.spec().machine();
@@ -81,7 +66,7 @@ public final class Projection {
         return hasContpte ? of(m, snapshot.implOnly().rawPtes()) : of(m);
     }
 
-    /** The arrow of each object that has another state in {@code after}. Both machines must have the same size. */
+    /** Both machines must have the same size. */
     public List<Arrow> arrowsTo(Projection after) {
         List<Arrow> arrows = new ArrayList<>();
         for (int i = 0; i < states.size(); i++) {
@@ -94,7 +79,6 @@ public final class Projection {
         return arrows;
     }
 
-    /** The states of all objects of a diagram, in the order of their ids. */
     public List<DiagramState> statesIn(Diagram diagram) {
         List<DiagramState> found = new ArrayList<>();
         for (DiagramState state : states) {
@@ -106,8 +90,7 @@ public final class Projection {
     }
 
     private static DiagramState pteState(Mm mm, Va va) {
-        // Just before a swap-in fault sets the PTE, Linux still has the swap entry, but the model has already dropped
-        // it. Show what Linux has.
+        // Just before a swap-in sets the PTE, the model has dropped the swap entry. Show it, as Linux still has it.
         if (pageAboutToBeMapped(mm, va) != null) {
             return DiagramState.PTE_SWAP;
         }
@@ -121,12 +104,11 @@ public final class Projection {
         return pte instanceof Pte.Swap ? DiagramState.PTE_SWAP : DiagramState.PTE_MIGRATION;
     }
 
-    /** If a swap-in fault is about to set the PTE of this address, the page that it will map; otherwise null. */
     private static @Nullable Pfn pageAboutToBeMapped(Mm mm, Va va) {
         return mm.call() instanceof Call.Installing fault && fault.va().equals(va) ? fault.page() : null;
     }
 
-    /** Where the tags of an address are. Null if it has no tags, or its PTE is neither present nor a swap entry. */
+    /** Null if the address has no tags, or its PTE is neither present nor a swap entry. */
     private static @Nullable DiagramState tagsState(Machine m, Mm mm, Va va) {
         Pte pte = mm.ptes().get(va);
         Pfn page = pte instanceof Pte.Present present ? present.page() : pageAboutToBeMapped(mm, va);
@@ -140,7 +122,6 @@ public final class Projection {
         return null;
     }
 
-    /** Whether the tags are in the page, saved for the swap slot, or both. Null if there are no tags. */
     private static @Nullable DiagramState whereTagsAre(Machine m, @Nullable Pfn page, @Nullable SlotId slot) {
         boolean areSaved = slot != null && hasSavedTags(m, slot);
         if (page != null && m.page(page).tagged()) {
@@ -168,7 +149,6 @@ public final class Projection {
         };
     }
 
-    /** What keeps a slot in use: a page, swap entries, or both. */
     private static DiagramState slotState(Machine m, SlotId slot) {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
@@ -182,7 +162,6 @@ public final class Projection {
         return isInSwapCache || isReadBypassingSwapCache ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
     }
 
-    /** Whether tags are saved for a slot, and if so, how many swap entries share them. */
     private static DiagramState savedTagsState(Machine m, SlotId slot) {
         if (!hasSavedTags(m, slot)) {
             return DiagramState.SAVED_NONE;
@@ -200,7 +179,6 @@ public final class Projection {
         return frame.equals(firstFrameOfBlock);
     }
 
-    /** The state of a block of dynamic tag storage: RAM that holds either the tags of other pages or ordinary data. */
     private static DiagramState tagStorageState(Machine m, Pfn firstFrame) {
         boolean holdsTagsOfSomePage = !m.users(firstFrame).isEmpty();
         if (holdsTagsOfSomePage) {
@@ -213,10 +191,7 @@ public final class Projection {
         return m.empty(firstFrame) ? DiagramState.BLOCK_FREE : DiagramState.BLOCK_DATA;
     }
 
-    /**
-     * Whether a contpte block is empty, folded (has {@code PTE_CONT}) or unfolded. Its first mapped PTE decides. Null
-     * while a PMD maps the block.
-     */
+    /** The block's first mapped PTE decides. Null while a PMD maps the block. */
     private static @Nullable DiagramState contpteState(Machine m, MmId mm, List<Va> block, Map<String, Long> rawPtes) {
         if (!m.alive(mm)) {
             return DiagramState.CONT_EMPTY;

@@ -14,10 +14,9 @@ import java.util.TreeSet;
  * @param programs for each sighting, the shortest calls that showed it, separated by semicolons
  */
 public record SeenOnLinux(String kernel, Map<Sighting, String> programs) {
-    /** The first line of the file, up to the kernel's version. Each further line has these three fields. */
+    /** The first line of the file, up to the kernel's version. */
     private static final String HEADER = "arrow\toperation\tcalls, recorded by pagetwin linux conform --record on ";
 
-    /** Reads the {@link #text} of a recording. */
     public static SeenOnLinux parse(String text) {
         List<String> lines = text.lines().toList();
         Map<Sighting, String> programs = new HashMap<>();
@@ -33,7 +32,6 @@ public record SeenOnLinux(String kernel, Map<Sighting, String> programs) {
         return kernel.replaceFirst("^(\\d+\\.\\d+).*", "$1");
     }
 
-    /** The content of a recording's file. */
     public String text() {
         Set<String> rows = new TreeSet<>();
         programs.forEach((seen, calls) -> rows.add(seen.arrow().id() + "\t" + seen.operation() + "\t" + calls + "\n"));

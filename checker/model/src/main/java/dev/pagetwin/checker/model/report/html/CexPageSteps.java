@@ -17,22 +17,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Builds the list of steps for {@link CexPage}, the HTML page of a run. The page shows each step's operation, its
- * result, and its <em>hook calls</em>. A hook is a method of the design (the implementation under test) that the kernel
- * calls. First add the steps, and then get the values for the page's template from {@link #templateValues}.
- */
+/** Builds the list of steps for {@link CexPage}. First add the steps, and then call {@link #templateValues}. */
 final class CexPageSteps {
-    /**
-     * One line in the list of a step's hook calls.
-     *
-     * @param nested whether the line is indented below a hook call
-     * @param isGap whether the line stands for calls that are left out
-     * @param place the source location of the call, as pieces of text that may be links
-     */
     private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
-    /** One step on the page. An empty text is not shown. */
+    /** An empty text is not shown. */
     private static final class ListedStep {
         final Op op;
         final boolean fails;
@@ -58,10 +47,8 @@ final class CexPageSteps {
         }
     }
 
-    /** The states and hook calls of a replay of the run. */
     private final RecordedRun recording;
 
-    /** Turns source locations into links. */
     private final SourceExcerpts sources;
 
     private final List<ListedStep> steps = new ArrayList<>();
@@ -71,7 +58,6 @@ final class CexPageSteps {
         this.sources = sources;
     }
 
-    /** Adds the steps of a counterexample, whose last step fails, and any steps that show the consequences. */
     void addStepsOfFailure(Counterexample cex) {
         int last = cex.steps().size() - 1;
         cex.steps().subList(0, last).forEach(this::addOrdinaryStep);
@@ -83,7 +69,6 @@ final class CexPageSteps {
         }
     }
 
-    /** Adds a step that is not marked as failing. It may come before or after the failing step. */
     void addOrdinaryStep(Counterexample.Step step) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ false);
         listed.result = resultText(step.result());
@@ -101,15 +86,11 @@ final class CexPageSteps {
         listed.wasInVain = step.wasInVain() && !isWrong;
     }
 
-    /** The page shows no result for a step that has simply succeeded. */
     private static String resultText(Result result) {
         return result.equals(Result.OK) ? "" : result.text();
     }
 
-    /**
-     * The <em>progress check</em> runs on after the last step, and tries to finish all system calls and to free all
-     * memory. The recording has its steps only if it has failed.
-     */
+    /** The recording has the steps of the progress check only if that has failed. */
     private void addStepsOfProgressCheck() {
         int first = steps.size();
         for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
@@ -121,7 +102,6 @@ final class CexPageSteps {
         }
     }
 
-    /** Adds the further steps that a user program needs to notice the failure, and says what harm it then suffers. */
     private void addStepsUntilProgramIsHarmed(Counterexample.Impact impact) {
         int first = steps.size();
         impact.steps().forEach(this::addOrdinaryStep);
@@ -129,7 +109,6 @@ final class CexPageSteps {
         steps.getLast().remark = impact.harm().words();
     }
 
-    /** Adds the next step, with the hook calls that the recording has for its number. */
     private ListedStep addStepOfRun(Op op, boolean fails) {
         int number = steps.size() + 1;
         // A step without an entry either made no calls or was not recorded. Between two recorded states, every step
@@ -152,17 +131,12 @@ final class CexPageSteps {
         return hooks;
     }
 
-    /** Adds a remark to the step with this number. Numbers start at 1. */
+    /** Step numbers start at 1. */
     void setRemark(int number, String remark) {
         steps.get(number - 1).remark = remark;
     }
 
-    /**
-     * Returns the template's values for each step.
-     *
-     * <p>A system call or a page fault may take several steps, and the page indents all but the first. If other steps
-     * come in between, the step that resumes the call also gets a label such as "reclaim, from step 4".
-     */
+    /** The later steps of a call are indented. One that resumes it gets a label such as "reclaim, from step 4". */
     List<Map<String, Object>> templateValues() {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         List<Op> ops = steps.stream().map(step -> step.op).toList();
@@ -180,7 +154,6 @@ final class CexPageSteps {
         return valuesOfSteps;
     }
 
-    /** The part of the operation's name before the dot, such as "reclaim" in "reclaim.add-to-swap". */
     private static String callName(Op op) {
         return Ops.kindOf(op).codePath();
     }

@@ -15,21 +15,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Builds the HTML report of {@code check}, the command that replays stored counterexamples and then runs random tests
- * in each <em>preset</em> (a machine size with a set of allowed operations).
- *
- * <p>The report is a list of {@link Section}s. The arguments of a section are its title, a note, a chart, the column
- * headings of a table, and the table's rows. A heading that begins with {@code >} aligns its column to the right.
- */
+/** The HTML report of {@code check}. */
 public final class CheckPage {
     private CheckPage() {}
 
-    /**
-     * Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last.
-     *
-     * @param throughput the speed of the search over time
-     */
+    /** Sections that depend on timing come last. */
     public static RunPage of(CheckReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
@@ -48,8 +38,6 @@ public final class CheckPage {
     }
 
     private static Section operationsSection(Coverage coverage) {
-        // A step succeeds ("taken" in the table), returns an error ("failed"), or does not run because its
-        // precondition is false ("rejected"). The chart counts the steps that ran.
         Map<String, Long> timesRun = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
@@ -69,11 +57,6 @@ public final class CheckPage {
                 rows);
     }
 
-    /**
-     * The section on races. A <em>race</em> is an operation that runs while an activity, such as a page's writeback, is
-     * in progress. The chart is a grid with a row for each activity of {@link InFlight#ALL}, and a column for each
-     * operation. The table lists the possible races that never occurred.
-     */
     private static Section racesSection(RaceCoverage races) {
         List<String> activityNames = InFlight.ALL.stream().map(InFlight::name).toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
@@ -108,7 +91,6 @@ public final class CheckPage {
         return report.replayed().ranOnChosenDesign() ? designFailuresSection(report) : seededBugsSection(report);
     }
 
-    /** Lists the counterexamples that fail on the user's design (another implementation to test). */
     private static Section designFailuresSection(CheckReport report) {
         List<List<String>> failures = report.replayed().unexpectedResults().stream()
                 .map(line -> List.of(line))
@@ -121,7 +103,6 @@ public final class CheckPage {
                 failures);
     }
 
-    /** Says for each deliberately planted ("seeded") bug whether the counterexample file about it has caught it. */
     private static Section seededBugsSection(CheckReport report) {
         List<List<String>> rows = new ArrayList<>();
         report.replayed()

@@ -12,17 +12,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Builds the HTML report of {@code explore}, the command that visits every reachable state of some <em>presets</em>
- * (machine sizes with sets of allowed operations). Each {@link ExplorationResult} is the search of one preset.
- *
- * <p>The report is a list of {@link Section}s. The arguments of a section are its title, a note, a chart, the column
- * headings of a table, and the table's rows. A heading that begins with {@code >} aligns its column to the right.
- */
+/** The HTML report of {@code explore}. */
 public final class ExplorePage {
     private ExplorePage() {}
 
-    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    /** Sections that depend on timing come last. */
     public static RunPage of(ExploreReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(statesSection(report));
@@ -36,10 +30,6 @@ public final class ExplorePage {
         return new RunPage("explore", report.verdictLine(), notes, cexLinks, sections, report.json());
     }
 
-    /**
-     * The size of each preset's search. A <em>transition</em> is a step from one state to another. A state is
-     * <em>stuck</em> if no operation changes anything in it.
-     */
     private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
@@ -63,7 +53,6 @@ public final class ExplorePage {
                 rows);
     }
 
-    /** A curve for each preset. The depth of a state is the least number of steps that lead to it from boot. */
     private static Section depthsSection(ExploreReport report) {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
         for (ExplorationResult search : report.searches()) {
@@ -82,9 +71,7 @@ public final class ExplorePage {
                 SharedSections.NO_ROWS);
     }
 
-    /** A grid with a row for each preset and a column for each operation, and a table of each operation's total. */
     private static Section operationsByPresetSection(ExploreReport report) {
-        // How often each operation ran, added up over all presets.
         Map<String, Long> totals = new TreeMap<>();
         for (ExplorationResult search : report.searches()) {
             search.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum));
@@ -109,7 +96,7 @@ public final class ExplorePage {
                 SharedSections.tableRows(totals));
     }
 
-    /** How often an operation has run in a preset; {@code count} is null if the preset disables it. */
+    /** {@code count} is null if the preset disables the operation. */
     private static Plots.Cell operationCell(String preset, String op, @Nullable Long count) {
         String label = op + " in " + preset + ": ";
         if (count == null) {

@@ -13,19 +13,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * Builds the HTML report of {@code hunt}, the command that searches for each seeded (deliberately planted) bug and
- * shrinks the failing run.
- *
- * <p>The report is a list of {@link Section}s. The arguments of a section are its title, a note, a chart, the column
- * headings of a table, and the table's rows. A heading that begins with {@code >} aligns its column to the right.
- */
+/** The HTML report of {@code hunt}. */
 public final class HuntPage {
     private static final double NANOS_PER_SECOND = 1e9;
 
     private HuntPage() {}
 
-    /** Builds the report, with links to the pages of the counterexamples. */
     public static RunPage of(HuntReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));
@@ -35,11 +28,6 @@ public final class HuntPage {
                 "hunt", report.verdictLine(), List.of("seed " + report.seed()), cexLinks, sections, report.json());
     }
 
-    /**
-     * For each seeded bug, the length of its failing run. The column "found" has the length before shrinking, and
-     * "length" the length after it. "shortest" is the length of the bug's counterexample in the repository. "must
-     * break" names the check that the bug is expected to fail.
-     */
     private static Section lengthsSection(HuntReport report) {
         Map<String, Plots.BeforeAndAfter> pairs = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();

@@ -17,11 +17,7 @@ import java.util.Map;
  * counterexample.
  */
 public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
-    /**
-     * Runs the operations on the specification and the reference implementation in lockstep.
-     *
-     * @throws IllegalStateException if the two diverge
-     */
+    /** @throws IllegalStateException if the two diverge */
     public static PassingRun of(Preset preset, List<Op> ops) {
         RecordedRun recording = RecordedRun.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
         Divergence divergence = recording.divergence();
@@ -36,11 +32,7 @@ public record PassingRun(Preset preset, List<Counterexample.Step> steps, Recorde
         return new PassingRun(preset, List.copyOf(steps), recording);
     }
 
-    /**
-     * Renders the step-by-step page.
-     *
-     * @param remarks a sentence for each step that matters, by its number from 1
-     */
+    /** {@code remarks} are by step number, from 1. */
     public String html(String title, Map<Integer, String> remarks) {
         return CexPage.ofPassing(title, preset.name(), steps, recording, Designs.reference())
                 .withRemarks(remarks)

@@ -7,10 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Draws the charts of the HTML reports. A chart is returned as the text of an SVG image. Its {@code label} describes it
- * to screen readers.
- */
+/** Draws the charts of the HTML reports as SVG text. A chart's {@code label} describes it to screen readers. */
 public final class Plots {
     // The CSS classes of bars and texts, which page.css defines.
     private static final String FILLED_BAR = "bar-a";
@@ -20,7 +17,6 @@ public final class Plots {
 
     // All sizes are in pixels.
 
-    // Bar charts. Each row has a name, a bar, and then the text of a value or of a pair of values.
     private static final double ROW_HEIGHT = 16;
     private static final double BAR_HEIGHT = 11;
     private static final double NAMES_WIDTH = 230;
@@ -28,12 +24,10 @@ public final class Plots {
     private static final double VALUE_WIDTH = 90;
     private static final double PAIR_OF_VALUES_WIDTH = 110;
 
-    // Grids: the side of a cell, and the margins for the row names and the column numbers.
     private static final double CELL_SIZE = 15;
     private static final double GRID_LEFT = 190;
     private static final double GRID_TOP = 20;
 
-    // Line charts: the area within the axes, and the margins around it.
     private static final double CHART_WIDTH = 760;
     private static final double CHART_HEIGHT = 220;
     private static final double CHART_LEFT = 70;
@@ -41,25 +35,19 @@ public final class Plots {
     private static final double CHART_TOP = 16;
     private static final double CHART_BOTTOM = 34;
 
-    /** The height of a line of text. Text is placed by its baseline, which lies this far below the top of its row. */
+    /** Text is placed by its baseline, which lies this far below the top of its row. */
     private static final int TEXT_HEIGHT = 11;
 
-    /** The space between a name and the bar, cell or axis that it names. */
     private static final double NAME_GAP = 6;
 
-    /** The space between a bar and its value. */
     private static final double VALUE_GAP = 5;
 
-    /** The space above a bar, and at the edge of a chart. */
     private static final double PADDING = 2;
 
-    /** The space between an axis or a curve and the title or name beside it. */
     private static final double TITLE_GAP = 4;
 
-    /** The distance between the baselines of the texts below the x axis: first its numbers, then its title. */
     private static final double AXIS_LINE_SPACING = 14;
 
-    /** A grid has a number above every fifth column. */
     private static final int COLUMNS_PER_NUMBER = 5;
 
     /** With more curves than this, their names would cover each other. */
@@ -67,32 +55,24 @@ public final class Plots {
 
     private Plots() {}
 
-    /**
-     * A cell of a grid.
-     *
-     * @param sign a symbol, so that meaning does not depend on colour alone
-     */
+    /** The {@code sign} keeps the meaning from depending on colour alone. */
     record Cell(String cssClass, String sign, String tooltip) {
-        /** Something that has happened. */
         static Cell hit(String tooltip) {
             return new Cell("hit", "", tooltip);
         }
 
-        /** Something that could have happened, and did not. */
         static Cell missed(String tooltip) {
             return new Cell("miss", "!", tooltip);
         }
 
-        /** Something that cannot happen. */
         static Cell impossible(String tooltip) {
             return new Cell("never", "-", tooltip);
         }
     }
 
-    /** A value before and after a change. */
     record BeforeAndAfter(long before, long after) {}
 
-    /** A bar chart on a log scale, with a row for each value. Zero is labelled "never". */
+    /** On a log scale. Zero is labelled "never". */
     static String barChart(String label, Map<String, Long> values) {
         Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + VALUE_WIDTH, heightOfRows(values.size()), label);
         long highest = values.values().stream().mapToLong(Long::longValue).max().orElse(1);
@@ -113,9 +93,7 @@ public final class Plots {
         return svg.finish();
     }
 
-    /**
-     * A bar chart on a log scale. Each row has an outline for the value before, and a filled bar for the value after.
-     */
+    /** On a log scale: an outline for the value before, and a filled bar for the value after. */
     static String beforeAndAfterChart(String label, Map<String, BeforeAndAfter> values) {
         long highest = values.values().stream()
                 .mapToLong(pair -> Math.max(pair.before(), pair.after()))
@@ -151,7 +129,7 @@ public final class Plots {
         svg.text(cssClass, NAMES_WIDTH + barWidth + VALUE_GAP, rowTop + TEXT_HEIGHT, Svg.STARTS_AT_X, value);
     }
 
-    /** The logarithm by which bars are scaled. Adding 1 gives the value 0 a bar of length 0. */
+    /** Adding 1 gives the value 0 a bar of length 0. */
     private static double logScale(long value) {
         return Math.log10(value + 1);
     }
@@ -160,7 +138,6 @@ public final class Plots {
         return ROW_HEIGHT * Math.max(1, rows) + 2 * PADDING;
     }
 
-    /** A grid of cells, which are given row by row. The rows are named, and the columns are numbered. */
     static String grid(String label, List<String> rowNames, int columns, List<List<Cell>> cells) {
         double width = GRID_LEFT + CELL_SIZE * columns + 2 * PADDING;
         double height = GRID_TOP + CELL_SIZE * rowNames.size() + 2 * PADDING;
@@ -185,7 +162,6 @@ public final class Plots {
         return svg.finish();
     }
 
-    /** A line chart with a curve for each list of points, named unless there are too many. Both axes start at zero. */
     public static String lineChart(String label, String xTitle, String yTitle, Map<String, List<Point>> curves) {
         double maxX = maximum(curves, Point::x);
         double maxY = maximum(curves, Point::y);
@@ -193,7 +169,7 @@ public final class Plots {
         drawAxes(svg, xTitle, yTitle, maxX, maxY);
         Set<Long> usedTextRows = new HashSet<>();
         curves.forEach((name, points) -> {
-            // Scale the points to the chart. In SVG, y grows downwards.
+            // In SVG, y grows downwards.
             List<Point> pixels = points.stream()
                     .map(point -> new Point(
                             CHART_LEFT + CHART_WIDTH * point.x() / maxX,
@@ -207,32 +183,23 @@ public final class Plots {
         return svg.finish();
     }
 
-    /** Draws each axis with its title, 0 and its highest value. */
     private static void drawAxes(Svg svg, String xTitle, String yTitle, double maxX, double maxY) {
         double bottom = CHART_TOP + CHART_HEIGHT;
         double right = CHART_LEFT + CHART_WIDTH;
         svg.line("axis", CHART_LEFT, CHART_TOP, CHART_LEFT, bottom);
         svg.line("axis", CHART_LEFT, bottom, right, bottom);
 
-        // The labels of the y axis.
         double baselineOfMaxY = CHART_TOP + 8; // so that the digits end at the top of the axis
         svg.text(DIM_TEXT, CHART_LEFT - NAME_GAP, baselineOfMaxY, Svg.ENDS_AT_X, withCommas(Math.round(maxY)));
         svg.text(DIM_TEXT, CHART_LEFT - NAME_GAP, bottom, Svg.ENDS_AT_X, "0");
         svg.text(DIM_TEXT, CHART_LEFT + TITLE_GAP, CHART_TOP - TITLE_GAP, Svg.STARTS_AT_X, yTitle);
 
-        // The labels of the x axis.
         svg.text(DIM_TEXT, right, bottom + AXIS_LINE_SPACING, Svg.ENDS_AT_X, Svg.number(maxX));
         svg.text(DIM_TEXT, CHART_LEFT, bottom + AXIS_LINE_SPACING, Svg.CENTRED_AT_X, "0");
         svg.text(DIM_TEXT, CHART_LEFT + CHART_WIDTH / 2, bottom + 2 * AXIS_LINE_SPACING, Svg.CENTRED_AT_X, xTitle);
     }
 
-    /**
-     * Writes the name of a curve beside its end. To keep names from covering each other, the chart is divided into rows
-     * that are {@link #TEXT_HEIGHT} high. If the row at the curve's end has a name already, the name moves up to a free
-     * row.
-     *
-     * @param usedTextRows the numbers ({@code y / TEXT_HEIGHT}) of the rows that have a name; this method adds one
-     */
+    /** Moves the name up to a free row, to keep names from covering each other. */
     private static void drawCurveName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
         long y = Math.round(end.y());
         while (usedTextRows.contains(y / TEXT_HEIGHT)) {
@@ -243,7 +210,7 @@ public final class Plots {
         svg.text(NORMAL_TEXT, end.x() + TITLE_GAP, baseline, Svg.STARTS_AT_X, name);
     }
 
-    /** The highest coordinate of any point. Returns 1 instead of 0, because callers divide by the result. */
+    /** Returns 1 instead of 0, because callers divide by the result. */
     private static double maximum(Map<String, List<Point>> curves, ToDoubleFunction<Point> coordinate) {
         double max = curves.values().stream()
                 .flatMap(List::stream)
@@ -253,7 +220,6 @@ public final class Plots {
         return max == 0 ? 1 : max;
     }
 
-    /** A number with commas between its thousands. */
     static String withCommas(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }

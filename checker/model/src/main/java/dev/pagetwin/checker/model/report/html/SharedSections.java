@@ -6,7 +6,6 @@ import java.util.Map;
 
 /** The parts of an HTML report that {@link HuntPage}, {@link CheckPage} and {@link ExplorePage} share. */
 final class SharedSections {
-    // The values for the parts that a section does not have.
     static final String NO_NOTE = "";
     static final String NO_CHART = "";
     static final List<String> NO_HEADINGS = List.of();
@@ -14,10 +13,6 @@ final class SharedSections {
 
     private SharedSections() {}
 
-    /**
-     * How often each property (a rule that the checker verifies) was tested. A property is only tested in the states or
-     * steps that meet its precondition.
-     */
     static Section propertiesSection(Map<String, Long> preconditions) {
         return new Section(
                 "Properties reached",
@@ -27,14 +22,12 @@ final class SharedSections {
                 tableRows(preconditions));
     }
 
-    /** A table of two columns: each name, and its count. */
     static List<List<String>> tableRows(Map<String, Long> values) {
         return values.entrySet().stream()
                 .map(entry -> List.of(entry.getKey(), Plots.withCommas(entry.getValue())))
                 .toList();
     }
 
-    /** Adds the chart of the search's speed over time, unless no speed was measured. */
     static void addThroughputSection(List<Section> sections, Throughput throughput, String unit) {
         Map<String, List<Point>> rates = throughput.rates();
         if (!rates.isEmpty()) {

@@ -18,56 +18,44 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the source code that the HTML page of a run ({@link CexPage}) shows. The page first passes its hints and the
- * places of the user's calls through {@link #splitIntoLinks}, which turns every source location, such as
- * {@code BySlot.java:21}, into a link. Then {@link #readExcerpts} returns the lines around those locations.
+ * Collects the source that a {@link CexPage} shows. {@link #splitIntoLinks} turns locations such as
+ * {@code BySlot.java:21} into links, and {@link #readExcerpts} then returns the lines around them.
  */
 final class SourceExcerpts {
-    /** Matches {@code mm/Unuse.java:21}. Group 1 is the file, with any directories. Group 2 is the optional line. */
+    /** Matches {@code mm/Unuse.java:21}. Group 1 is the file, and group 2 the optional line. */
     private static final Pattern LOCATION = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
 
-    /** How many lines are shown above and below a location. Together they fill about one screen. */
+    /** The lines above and below a location, which together fill about one screen. */
     private static final int CONTEXT_LINES = 20;
 
     /** If a location has no line number, this many lines from the top of its file are shown. */
     private static final int LINES_FROM_TOP = 200;
 
-    /** The line of a location that names only a file. */
     private static final int NO_LINE = 0;
 
-    /** A piece of a text: either a location with its file and line, or plain text, for which {@code file} is empty. */
+    /** A location, or plain text if {@code file} is empty. */
     record Piece(String text, String file, int line) {
         static Piece plain(String text) {
             return new Piece(text, "", NO_LINE);
         }
     }
 
-    /** A source line, and whether lines are left out before it. */
     record Line(int number, String text, boolean followsGap) {}
 
-    /**
-     * What is shown of a file.
-     *
-     * @param origin the note above the lines, which says from which path they were read
-     */
     record Excerpt(String file, String origin, List<Line> lines) {
-        /** An excerpt without lines, whose note says why there are none. */
         static Excerpt unavailable(String file, String why) {
             return new Excerpt(file, why, List.of());
         }
     }
 
-    /** The implementation under test; null if it is not loaded. */
     private final @Nullable Design design;
 
-    /** The lines that have been linked, by file. */
     private final Map<String, NavigableSet<Integer>> linesByFile = new LinkedHashMap<>();
 
     SourceExcerpts(@Nullable Design design) {
         this.design = design;
     }
 
-    /** Splits a text into its locations and the rest, and remembers the locations. */
     List<Piece> splitIntoLinks(String text) {
         List<Piece> pieces = new ArrayList<>();
         int endOfPreviousLocation = 0;
@@ -85,14 +73,12 @@ final class SourceExcerpts {
         return pieces;
     }
 
-    /** An excerpt of each file that has been linked. */
     List<Excerpt> readExcerpts() {
         List<Excerpt> excerpts = new ArrayList<>();
         linesByFile.forEach((file, linkedLines) -> excerpts.add(excerpt(file, linkedLines)));
         return excerpts;
     }
 
-    /** The lines to show of one file. {@code linkedLines} are the line numbers of the file's locations. */
     private Excerpt excerpt(String file, NavigableSet<Integer> linkedLines) {
         DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
         Path path = origin.findSource(file);

@@ -15,17 +15,14 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The states of a run, for its HTML report. This record is embedded in the page as JSON. From that JSON, the script
- * {@code cex.js} draws the state before and after any step.
+ * The states of a run, as the JSON from which {@code cex.js} draws the state before and after any step.
  *
  * @param from the first step with a recorded state; 0 is boot
- * @param to the last step with a recorded state
  * @param isReadable whether the implementation's state could be read after the last step
- * @param objects the history of each PTE, page, slot and so on that changes between these steps
  * @param leftOut for each step number, how many objects change in that step but are missing from {@code objects}
  */
 record StateData(int from, int to, boolean isReadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
-    /** The most objects on the page. Without a limit, a step such as a fork of 1,024 pages would add megabytes. */
+    /** Without a limit, a step such as a fork of 1,024 pages would add megabytes. */
     private static final int MAX_OBJECTS = 200;
 
     private static final int MAX_EXPECTED = 50;
@@ -68,8 +65,7 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 object.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
             }
         }
-        // Objects that cover many pages, such as contpte blocks, come first. Kernel calls in progress matter least, and
-        // come last. In both comparisons, false sorts before true.
+        // Objects that cover many pages come first, and calls in progress last. False sorts before true.
         Comparator<ObjectTimeline> displayOrder = Comparator.comparing(
                         (ObjectTimeline object) -> !object.kind().isSummary())
                 .thenComparing(object -> object.kind() == TimelineKind.CALL)
@@ -101,7 +97,6 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
     private static List<Object> jsonValues(List<ObjectTimeline.Attribute> attributes) {
         List<Object> texts = new ArrayList<>();
         for (ObjectTimeline.Attribute attribute : attributes) {
-            // impl() is null if the implementation agrees with the specification.
             String impl = attribute.impl();
             texts.add(impl == null ? attribute.spec() : List.of(attribute.spec(), impl));
         }

@@ -9,12 +9,8 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/**
- * Writes an SVG image, one element for each method call. {@link #finish} returns the text. Coordinates are pixels from
- * the top left corner. An element gets its colours from its CSS class.
- */
+/** Writes an SVG image. Coordinates are pixels from the top left corner, and colours come from CSS classes. */
 public final class Svg {
-    // The anchors of a text, which say where it lies relative to its x coordinate.
     static final String STARTS_AT_X = "start";
     static final String CENTRED_AT_X = "middle";
     static final String ENDS_AT_X = "end";
@@ -24,11 +20,7 @@ public final class Svg {
     private final StringWriter xml = new StringWriter();
     private final XMLStreamWriter out;
 
-    /**
-     * Starts an SVG of this size in pixels; the label is for screen readers.
-     *
-     * @throws IllegalStateException if the JDK's XML writer rejects the element
-     */
+    /** @throws IllegalStateException if the JDK's XML writer rejects the element */
     public Svg(double width, double height, String label) {
         try {
             out = FACTORY.createXMLStreamWriter(xml);
@@ -45,30 +37,25 @@ public final class Svg {
     /** Formats a number with at most two decimals, independent of locale. */
     static String number(double value) {
         String fixed = String.format(Locale.ROOT, "%.2f", value);
-        // Remove trailing zeros, and the point if no decimals remain: 2.50 becomes 2.5, and 20.00 becomes 20.
         return fixed.replaceFirst("\\.?0+$", "");
     }
 
-    /** Writes attributes, given as a name, its value, the next name, and so on. */
     private void attributes(String... pairs) throws XMLStreamException {
         for (int i = 0; i < pairs.length; i += 2) {
             out.writeAttribute(pairs[i], pairs[i + 1]);
         }
     }
 
-    /** A rectangle with a tooltip, unless {@code tooltip} is empty. */
     public Svg rect(String cssClass, double x, double y, double width, double height, String tooltip) {
         String[] position = {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
         return element("rect", cssClass, tooltip, position);
     }
 
-    /** A straight line between two points. */
     public Svg line(String cssClass, double x1, double y1, double x2, double y2) {
         // In an SVG path, M moves to a point and L draws a line to a point.
         return path(cssClass, "M" + point(x1, y1) + "L" + point(x2, y2));
     }
 
-    /** Straight lines through the points. */
     public Svg polyline(String cssClass, List<Point> points) {
         String coordinates = points.stream()
                 .map(point -> number(point.x()) + "," + number(point.y()))
@@ -84,11 +71,7 @@ public final class Svg {
         return element("path", cssClass, /* tooltip= */ "", "d", commands);
     }
 
-    /**
-     * Writes text. {@code anchor} says which part of the text lies at x: {@code start}, {@code middle} or {@code end}.
-     *
-     * @throws IllegalStateException if the JDK's XML writer rejects the element
-     */
+    /** @throws IllegalStateException if the JDK's XML writer rejects the element */
     public Svg text(String cssClass, double x, double y, String anchor, String content) {
         try {
             out.writeStartElement("text");
@@ -101,7 +84,6 @@ public final class Svg {
         }
     }
 
-    /** Writes an element with these attributes, and with a tooltip unless {@code tooltip} is empty. */
     private Svg element(String name, String cssClass, String tooltip, String... namesAndValues) {
         try {
             out.writeStartElement(name);
@@ -119,11 +101,7 @@ public final class Svg {
         }
     }
 
-    /**
-     * Closes the SVG and returns its text.
-     *
-     * @throws IllegalStateException if the JDK's XML writer rejects the element
-     */
+    /** @throws IllegalStateException if the JDK's XML writer rejects the element */
     public String finish() {
         try {
             out.writeEndElement();

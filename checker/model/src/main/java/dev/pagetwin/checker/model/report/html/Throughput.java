@@ -7,12 +7,12 @@ import java.util.Map;
 
 /** Samples the progress of a search, for the chart "Throughput over time" of its HTML report. */
 public final class Throughput {
-    /** The maximum number of samples; above it every second one is dropped. */
+    /** Above this, every second sample is dropped. */
     private static final int MAX_SAMPLES = 120;
 
     private final long startNanos = System.nanoTime();
 
-    /** For each part of the search, its samples: x is the elapsed seconds, and y the work done until then. */
+    /** In each sample, x is the elapsed seconds, and y the work done until then. */
     private final Map<String, List<Point>> samplesByPart = new LinkedHashMap<>();
 
     /** Records the cumulative work done so far in this part of the search. */

@@ -13,15 +13,11 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Describes one virtual page in the specification's state ({@link Machine}) as a {@link PageSummary}: the kind of its
- * PTE and folio, with their flags and counts. The description is printed when a user runs hand-written steps, or is
- * compared with the same page in a running kernel.
- */
+/** Describes one virtual page of the specification's state as a {@link PageSummary}. */
 public final class ModelPages {
     private ModelPages() {}
 
-    /** The state of the page at {@code va} in process {@code mm}. If that process does not exist, the page is empty. */
+    /** The page of a process that does not exist is empty. */
     public static PageSummary pageAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return PageSummary.EMPTY;
@@ -40,7 +36,7 @@ public final class ModelPages {
                 yield withSlotState(swapped, m, swap.slot());
             }
             case Pte.Migration migration -> {
-                // Only an anonymous page can be exclusive. Its address has no offset in the shmem file.
+                // Only an anonymous page can be exclusive.
                 boolean isAnonymous = m.offset(mm, va) == null;
                 boolean exclusive = migration.exclusive() && isAnonymous;
                 yield PageSummary.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
@@ -48,7 +44,6 @@ public final class ModelPages {
                         .with(Flag.PMD, isPmdMapped);
             }
             case null -> {
-                // If the address maps shmem, it has a file offset, and its page may still be in memory.
                 Offset offset = m.offset(mm, va);
                 yield PageSummary.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
             }
@@ -70,15 +65,11 @@ public final class ModelPages {
         return withSlotState(mapped, m, m.slotOf(page));
     }
 
-    /** Whether the shmem page at this offset is in the page cache or in the swap cache. */
     private static boolean isResident(Machine m, Offset offset) {
         SlotId slot = m.file().swapped(offset);
         return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
     }
 
-    /**
-     * Adds to a page the swap count of its slot, and whether tags are saved for that slot. A null slot adds nothing.
-     */
     private static PageSummary withSlotState(PageSummary page, Machine m, @Nullable SlotId slot) {
         if (slot == null) {
             return page;

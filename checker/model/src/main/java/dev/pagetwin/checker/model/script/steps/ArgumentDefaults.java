@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The values that {@link StepCandidates} tries for an argument that a hand-written step omits. For example, an omitted
- * {@code mm} is always the first process, but an omitted {@code page} may be any frame.
- */
+/** The values that {@link StepCandidates} tries for an argument that a hand-written step omits. */
 final class ArgumentDefaults {
     /** The arguments that default to their first value, whether or not the step is then possible. */
     private static final Set<String> DEFAULT_TO_FIRST_VALUE =
@@ -21,7 +18,7 @@ final class ArgumentDefaults {
 
     private ArgumentDefaults() {}
 
-    /** The values in order of preference. Writes come before reads, and large folios before small ones. */
+    /** In order of preference: writes before reads, and large folios before small ones. */
     static List<@Nullable Object> valuesToTry(OpKind.Arg arg, Bounds bounds) {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
         // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
@@ -35,7 +32,6 @@ final class ArgumentDefaults {
             return values.subList(0, 1);
         }
         if (arg.type() == Prot.class) {
-            // An omitted protection means read and write.
             values.removeIf(value -> value != Prot.RW);
         } else if (arg.name().equals("write") || arg.name().equals("order")) {
             // The values are listed as false before true, and small orders before large orders.

@@ -18,15 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Chooses the size of the model machine for a {@link StepFile} (a file of hand-written steps) that does not name a
- * predefined machine. The machine must hold everything that the steps name or allocate. For example, a step with
- * {@code mm=B va=v3} needs two processes and four virtual pages.
- *
- * <p>The sizes of a machine are called its <em>bounds</em>. {@link #infer} starts from the smallest machine, and
- * enlarges it in stages. A size is a {@link MachineSize}, such as {@code MMS} (processes), {@code VAS} (virtual pages)
- * or {@code GRANULES} (tags per page).
- */
+/** Chooses the smallest machine that holds everything that a {@link StepFile}'s steps name or allocate. */
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
     private static final Bounds LARGEST = new Bounds(
@@ -41,21 +33,15 @@ final class InferredBounds {
             .withOffsets(1024)
             .withOrder(Bounds.MAX_ORDER);
 
-    /** The most PTEs in a contpte block. */
     private static final int MAX_CONT = 1024;
 
-    /** The code paths that need large folios. The path of a step is its name up to the dot. */
     private static final Set<String> LARGE_FOLIO_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
     private final Map<MachineSize, Integer> sizes = new EnumMap<>(MachineSize.class);
 
     private InferredBounds() {}
 
-    /**
-     * Returns the sizes, keyed by the names that a {@code bounds} line uses, such as {@code pages}.
-     *
-     * @param givenSizes the sizes that the file itself sets on its {@code bounds} line, by the same names
-     */
+    /** Both maps have the keys of a {@code bounds} line, such as {@code pages}. */
     static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> givenSizes) throws CexException {
         InferredBounds inferred = new InferredBounds();
         inferred.startWithSmallestMachine();
@@ -85,26 +71,23 @@ final class InferredBounds {
         addSpareTag();
     }
 
-    /** Makes room for what an operation needs whatever its arguments are. */
     private void makeRoomForOperation(OpKind operation) {
         if (LARGE_FOLIO_PATHS.contains(operation.codePath())) {
             raiseTo(MachineSize.ORDER, 1);
         }
         if (operation.type() == TagRange.class) {
-            // TagRange tags a named part of a page. With too few granules, some of these parts would be the same.
+            // With too few granules, some of the parts that TagRange names would be the same.
             raiseTo(MachineSize.GRANULES, 4);
         }
     }
 
-    /** Makes room for each id, value and range that a step names. */
     private void makeRoomForGivenArguments(WrittenStep step) throws CexException {
         int length = rangeLength(step);
         for (OpKind.Arg arg : step.kind().args()) {
             int value = givenNumber(step, arg);
-            // The size that the value must stay within, such as SLOTS for slot=s2; null if there is none.
             MachineSize size = MachineSize.limiting(arg);
             if (arg.name().equals("objects")) {
-                // objects=3 divides a page into 3 heap objects, each with its own tag. So the page needs 3 granules.
+                // Each heap object needs a granule of its own.
                 raiseTo(MachineSize.GRANULES, value);
             } else if (size == MachineSize.VAS || size == MachineSize.OFFSETS) {
                 // A range of addresses or of file offsets must fit whole, so va=v2 len=3 needs 5 virtual pages.
@@ -119,20 +102,14 @@ final class InferredBounds {
         }
     }
 
-    /**
-     * Adds a tag value that no step uses, unless there are 16 already. A user's design boots with the highest tag
-     * value in every frame. If a step stored that value, nobody could tell the stored tag from one left over from boot.
-     */
+    /** A user's design boots with the highest tag in every frame, so a step that stored it could not be told apart. */
     private void addSpareTag() {
         if (sizeOrOne(MachineSize.TAGS) < LARGEST.tags()) {
             increase(MachineSize.TAGS, 1);
         }
     }
 
-    /**
-     * Copies three sizes from the file's {@code bounds} line, because other sizes depend on them: {@code cont} (the
-     * PTEs in a contpte block), {@code order} (the largest folio order) and {@code devices} (the swap devices).
-     */
+    /** Copies {@code cont}, {@code order} and {@code devices} from the file, because other sizes depend on them. */
     private void settleBlockFolioAndDeviceSizes(Map<String, Word> givenSizes) throws CexException {
         copyIfGiven(givenSizes, MachineSize.CONT, MAX_CONT);
         makeLargeFoliosFillContpteBlock(); // unless the file gives an order, which replaces this one
@@ -140,7 +117,6 @@ final class InferredBounds {
         copyIfGiven(givenSizes, MachineSize.DEVICES, Bounds.MAX_DEVICES);
     }
 
-    /** If the file gives this size, uses the file's value, which must be from 1 to {@code max}. */
     private void copyIfGiven(Map<String, Word> givenSizes, MachineSize size, int max) throws CexException {
         Word given = givenSizes.get(size.key());
         if (given != null) {
@@ -167,7 +143,6 @@ final class InferredBounds {
         }
     }
 
-    /** A step may omit what it allocates, such as the frame of a fault. Adds room for that. */
     private void makeRoomForOmittedArguments(WrittenStep step) throws CexException {
         for (OpKind.Arg arg : step.kind().args()) {
             MachineSize size = MachineSize.limiting(arg);
@@ -175,10 +150,8 @@ final class InferredBounds {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
-                // The step may allocate frames or slots for a whole folio.
                 increase(size, folioPages());
             } else if (arg.name().equals("child")) {
-                // The new process of a fork.
                 increase(size, 1);
             } else if (arg.name().equals("to")) {
                 // The destination of an mremap needs as many more addresses as its range has.
@@ -187,10 +160,7 @@ final class InferredBounds {
         }
     }
 
-    /**
-     * Adds frames for a {@code finish} line, which runs all calls in progress to their end. To do so, the kernel may
-     * swap in or copy each page that is mapped.
-     */
+    /** To finish its calls, the kernel may swap in or copy each page that is mapped. */
     private void makeRoomToFinish(int stepCount) {
         int addresses = sizeOrOne(MachineSize.MMS) * sizeOrOne(MachineSize.VAS);
         int pagesIfEachStepMapsFolio = stepCount * folioPages();
@@ -198,10 +168,6 @@ final class InferredBounds {
         increase(MachineSize.PAGES, mappedPages);
     }
 
-    /**
-     * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device, but
-     * not beyond the largest machine.
-     */
     private void roundAndLimit() {
         sizes.put(MachineSize.MMS, Math.min(sizeOrOne(MachineSize.MMS), LARGEST.mms()));
         int alignment = Math.max(folioPages(), sizeOrOne(MachineSize.CONT));
@@ -213,7 +179,7 @@ final class InferredBounds {
     private Map<String, Integer> sizesByKey() {
         Map<String, Integer> sizesByKey = new HashMap<>();
         sizes.forEach((size, value) -> {
-            // A bounds line does not accept devices=1. For a single device, the key is left out.
+            // A bounds line does not accept devices=1.
             boolean isSingleDevice = size == MachineSize.DEVICES && value == 1;
             if (!isSingleDevice) {
                 sizesByKey.put(size.key(), value);
@@ -222,10 +188,7 @@ final class InferredBounds {
         return sizesByKey;
     }
 
-    /**
-     * The number of pages in the step's range, or 1 if it has no range. For mremap, which has an old length
-     * ({@code len}) and a new length ({@code size}), the larger counts.
-     */
+    /** 1 if the step has no range. For mremap, the larger of the old and the new length. */
     private static int rangeLength(WrittenStep step) throws CexException {
         int length = 1;
         for (OpKind.Arg arg : step.kind().args()) {
@@ -236,16 +199,13 @@ final class InferredBounds {
         return length;
     }
 
-    /**
-     * The number that the step gives for an argument, such as 3 for {@code len=3} or {@code va=v3}. Returns 0 if the
-     * argument is omitted, or is neither a number nor an id.
-     */
+    /** Returns 0 if the argument is omitted, or is neither a number nor an id. */
     private static int givenNumber(WrittenStep step, OpKind.Arg arg) throws CexException {
         Word given = step.arguments().get(arg.name());
         if (given == null) {
             return 0;
         }
-        // The parser checks a value against bounds. The real bounds are not known yet, so use the largest.
+        // The real bounds are not known yet, so parse with the largest.
         Bounds limits = arg.type() == SwapDeviceId.class ? withMostDevices() : LARGEST;
         Object value = new ArgumentValues(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
@@ -254,7 +214,6 @@ final class InferredBounds {
         return value instanceof Integer number ? number : 0;
     }
 
-    /** Bounds that accept the id of any swap device. Their other sizes do not matter. */
     private static Bounds withMostDevices() {
         Bounds oneSlotPerDevice = new Bounds(
                 /* mms= */ 1,
@@ -268,7 +227,6 @@ final class InferredBounds {
         return oneSlotPerDevice.withDevices(Bounds.MAX_DEVICES);
     }
 
-    /** The size so far, or 1 if nothing has set it. */
     private int sizeOrOne(MachineSize size) {
         return sizes.getOrDefault(size, 1);
     }
@@ -285,7 +243,6 @@ final class InferredBounds {
         sizes.merge(size, minimum, Math::max);
     }
 
-    /** Rounds a size up to a multiple of the unit, but not beyond the maximum. */
     private void roundUp(MachineSize size, int unit, int max) {
         int units = Math.ceilDiv(sizeOrOne(size), unit);
         sizes.put(size, Math.min(units, max / unit) * unit);

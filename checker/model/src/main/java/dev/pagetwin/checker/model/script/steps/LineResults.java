@@ -26,20 +26,11 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the lines of a {@link StepFile} (a file of hand-written steps) that did not do what their author probably
- * meant. A line may end with {@code =} and the result that the author expects. Three kinds of line are collected:
- *
- * <ul>
- *   <li>a line that gives another result than the expected result;
- *   <li>a line that has no expected result, and fails with an errno;
- *   <li>a line that has no expected result, and changes nothing because the kernel ignores the request.
- * </ul>
+ * Collects the lines of a {@link StepFile} that did not do what their author probably meant: those with a wrong result,
+ * and those without an expected result that fail with an errno or that the kernel ignores.
  */
 public final class LineResults {
-    /**
-     * The system calls that may change nothing although they did what was asked, like a munmap of a range that is not
-     * mapped. Such a call is not reported for changing nothing.
-     */
+    /** Calls that may change nothing although they did what was asked, like a munmap of an unmapped range. */
     private static final Set<Class<? extends Op>> MAY_HAVE_NOTHING_TO_DO = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
@@ -48,19 +39,12 @@ public final class LineResults {
     private final NavigableMap<Integer, Integer> stepsAfterLine = new TreeMap<>();
     private @Nullable WrongResult wrongResult;
 
-    /**
-     * A line that has not given the result after its {@code =}.
-     *
-     * @param signature the step and both results. It stays the same if the line moves
-     */
+    /** The {@code signature} has the step and both results, and stays the same if the line moves. */
     public record WrongResult(int line, Result claimed, String text, String signature) {}
 
     LineResults() {}
 
-    /**
-     * Records the result of one line, with the states before and after it. The specification and the design (the
-     * implementation under test) have already agreed on this result.
-     */
+    /** The specification and the design (the implementation under test) have already agreed on this result. */
     void add(WrittenStep step, Op op, Machine before, Result result, Machine after) {
         String subject = "line " + step.line() + ": " + step.kind();
         Result expected = step.expected();
@@ -79,7 +63,6 @@ public final class LineResults {
         }
     }
 
-    /** Whether a step is a request that the kernel may ignore, such as a madvise. */
     private static boolean mayBeIgnored(WrittenStep step) {
         boolean onlyReadsState = step.kind().actor() == Actor.OBSERVATION;
         boolean runsNoKernelCode = step.kind().kernelFunction().equals(Operation.HARDWARE);
@@ -88,16 +71,11 @@ public final class LineResults {
                 && !MAY_HAVE_NOTHING_TO_DO.contains(step.kind().type());
     }
 
-    /**
-     * Whether the kernel's state is the same in both machines. For its checks, the model also records what a read of
-     * each address should return. That record is not compared, because {@code MADV_FREE} changes it even where the
-     * kernel ignores the call.
-     */
+    /** Ignores the ghost state, because {@code MADV_FREE} changes it even where the kernel ignores the call. */
     private static boolean isUnchanged(Machine before, Machine after) {
         return withoutExpectedContents(before).equals(withoutExpectedContents(after));
     }
 
-    /** Empties each process's record of what its reads should return. The model calls that record the ghost. */
     private static Machine withoutExpectedContents(Machine machine) {
         Mm emptyProcess = Mm.empty(machine.bounds().vaIds());
         Machine stripped = machine;
@@ -122,12 +100,10 @@ public final class LineResults {
         return wrongResult;
     }
 
-    /** Describes each line that the kernel has ignored, unless the line has an expected result. */
     public List<String> linesWithoutEffect() {
         return linesWithoutEffect;
     }
 
-    /** Describes each line that has failed with an errno, unless the line has an expected result. */
     public List<String> linesWithErrno() {
         return linesWithErrno;
     }

@@ -6,19 +6,14 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The sizes of the model machine. {@link InferredBounds} chooses their values for a file of hand-written steps. */
+/** The sizes of the machine that {@link InferredBounds} chooses. */
 enum MachineSize {
-    /** The number of processes. */
     MMS,
     /** The number of virtual pages of each process. */
     VAS,
-    /** The number of page frames. */
     PAGES,
-    /** The number of swap slots. */
     SLOTS,
-    /** The number of swap devices. */
     DEVICES,
-    /** The number of granules in a page. A granule is the piece of memory that has one tag. */
     GRANULES,
     /** The number of pages in the shmem file. */
     OFFSETS,
@@ -26,20 +21,15 @@ enum MachineSize {
     TAGS,
     /** The number of distinct values of a page's data. */
     DATA,
-    /** The largest folio order. */
     ORDER,
     /** The number of PTEs in a contpte block. */
     CONT;
 
-    /** The name of this size on a {@code bounds} line, such as {@code pages} in {@code pages=4}. */
     String key() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * The size that limits the values of an operation's argument; null if no size does. For example, {@code slot=s2} is
-     * valid only if {@link #SLOTS} is at least 3.
-     */
+    /** The size that limits an argument's values, or null. */
     static @Nullable MachineSize limiting(OpKind.Arg arg) {
         return switch (arg.name()) {
             case "mm", "child" -> MMS;

@@ -18,17 +18,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells the author of a {@link StepFile} (a file of hand-written steps) which lines to add when the specification
- * rejects a step as impossible. This class recognises the two usual causes:
- *
- * <ul>
- *   <li>The step would have to wait for a call that is still in progress. The cure is a {@code finish} line, which runs
- *       all such calls to their end.
- *   <li>The step uses a page that needs a page fault first. The cure is to add the steps of that fault.
- * </ul>
+ * Tells a {@link StepFile}'s author what to add before a rejected step: a {@code finish} line, or the steps of a fault.
  */
 final class RejectedStepAdvice {
-    /** The rejections of a step that would have to wait for other work. */
     private static final Set<Rejection> WAITING = Set.of(
             Rejection.MMAP_LOCKED,
             Rejection.PTE_LOCKED,
@@ -38,17 +30,13 @@ final class RejectedStepAdvice {
             Rejection.UNDER_WRITEBACK,
             Rejection.SWAPOFF_RUNNING);
 
-    /**
-     * The most fault steps that are tried, so that a fault that fails again and again cannot loop for ever. This is
-     * enough to swap a page in, copy it for COW, and reserve storage for its tags.
-     */
+    /** Enough to swap a page in, copy it for COW and reserve its tag storage. It stops a fault that keeps failing. */
     private static final int MAX_FAULT_STEPS = 12;
 
     private RejectedStepAdvice() {}
 
-    /** Says what to add before a step that the specification rejects; null if neither usual cause applies. */
+    /** Null if neither cure applies. */
     static @Nullable String advice(Op rejected, Machine machine) {
-        // A step may include a racing access by another CPU. That access does not matter here.
         Op op = Raced.withoutRace(rejected);
         List<String> unfinished = Finishing.unfinished(machine);
         if (mustWait(op, machine) && !unfinished.isEmpty()) {
@@ -67,18 +55,10 @@ final class RejectedStepAdvice {
         return (rejection != null && WAITING.contains(rejection)) || isInBusyProcess(op, machine);
     }
 
-    /**
-     * Whether user space starts this step in a process that cannot run yet. Such a process is inside another call, or
-     * is the child of an unfinished fork.
-     */
     private static boolean isInBusyProcess(Op op, Machine machine) {
         return isUserStep(op) && argument(op, "mm") instanceof MmId mm && machine.alive(mm) && machine.mmapLocked(mm);
     }
 
-    /**
-     * The lines to add for the page faults that would make this step possible. Empty unless user space starts the
-     * step, the step names an address, and faults help.
-     */
     private static List<String> missingFaultLines(Op op, Machine start) {
         if (isUserStep(op) && argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {
             KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ _ -> true);
@@ -90,7 +70,6 @@ final class RejectedStepAdvice {
         return List.of();
     }
 
-    /** Takes the goal's steps until {@code op} is possible, and returns their text. Empty if they run out before. */
     private static List<String> linesUntilPossible(Op op, Machine start, Goal faultSteps) {
         List<String> lines = new ArrayList<>();
         Machine machine = start;
@@ -113,7 +92,6 @@ final class RejectedStepAdvice {
         return Ops.kindOf(op).actor() != Actor.KERNEL;
     }
 
-    /** The value of the step's argument with this name; null if the step has no such argument. */
     private static @Nullable Object argument(Op op, String name) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.name().equals(name)) {

@@ -24,11 +24,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Fills in the arguments that a hand-written step omits. For example, a fault in a {@link StepFile} need not say which
- * frame it allocates. Each way to fill them in, with values from {@link ArgumentDefaults}, is a <em>candidate</em>.
- * {@link #choose} normally picks the first candidate that is <em>possible</em>: the specification does not reject it.
- */
+/** Fills in the arguments that a hand-written step omits. Each way to do so is a candidate. */
 public final class StepCandidates {
     /**
      * The rejections that usually mean only that this class should have picked another frame, slot or child process.
@@ -43,7 +39,6 @@ public final class StepCandidates {
 
     private final ArgumentCombinations combinations;
 
-    /** What another CPU does during the step, if the line has a {@code race=} argument; otherwise null. */
     private final @Nullable Race race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> valuesByArgument, @Nullable Race race) {
@@ -51,7 +46,6 @@ public final class StepCandidates {
         this.combinations = new ArgumentCombinations(kind, valuesByArgument);
     }
 
-    /** The candidates for a line. {@code file} is the file's name, for error messages. */
     static StepCandidates forWrittenStep(WrittenStep step, Bounds bounds, String file) throws CexException {
         List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : step.kind().args()) {
@@ -69,7 +63,6 @@ public final class StepCandidates {
         return new StepCandidates(step.kind(), valuesByArgument, race == null ? null : RaceReader.read(race, bounds));
     }
 
-    /** The value that the line gives for an argument, or else the defaults in order of preference. */
     private static List<@Nullable Object> valuesToTry(WrittenStep step, OpKind.Arg arg, Bounds bounds)
             throws CexException {
         Word given = step.arguments().get(arg.name());
@@ -77,8 +70,7 @@ public final class StepCandidates {
         if (given != null) {
             values.add(readValue(given, arg, bounds));
         } else if (step.kind().type() == Pin.class && arg.name().equals("write")) {
-            // A pin that omits write= is always a pin for writing. If the author has forgotten the write fault
-            // before it, the pin is rejected with an error. Also trying write=no would hide that mistake.
+            // Also trying write=no would hide that the author has forgotten the write fault before the pin.
             values.add(true);
         } else {
             values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
@@ -96,10 +88,6 @@ public final class StepCandidates {
         }
     }
 
-    /**
-     * The candidates for one kind of operation. {@code values} lists the values of each argument, in order of
-     * preference.
-     */
     public static StepCandidates forKind(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
         List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
@@ -108,10 +96,7 @@ public final class StepCandidates {
         return new StepCandidates(kind, valuesByArgument, /* race= */ null);
     }
 
-    /**
-     * All possible candidates. If all are rejected, only the candidate that best explains why. Empty if there is no
-     * candidate at all.
-     */
+    /** If all candidates are rejected, only the one that best explains why. */
     public List<Op> possibleOrBestRejected(Machine machine) {
         if (combinations.isEmpty()) {
             return List.of();
@@ -125,17 +110,8 @@ public final class StepCandidates {
     }
 
     /**
-     * Picks a candidate. A file may model a release of Linux that lacks some operations. Of the candidates that
-     * are available in the file's release, the first of these rules that applies picks one:
-     *
-     * <ol>
-     *   <li>if the line expects a rejection, the first that is rejected for that reason;
-     *   <li>the first that is possible;
-     *   <li>the first whose rejection tells the author what is wrong;
-     *   <li>the first.
-     * </ol>
-     *
-     * <p>If none is available, the result is the first of all candidates, for the caller's error message.
+     * Prefers, among the available candidates: the expected rejection, a possible step, a helpful rejection, the first.
+     * If none is available, returns the first of all, for the caller's error message.
      */
     Op choose(Machine machine, @Nullable Result expected, Predicate<Op> isAvailable) {
         Op chosen = null;
@@ -154,7 +130,6 @@ public final class StepCandidates {
         return chosen == null ? candidate(0) : chosen;
     }
 
-    /** The first available candidate that the specification allows; null if there is none. */
     @Nullable
     Op firstPossible(Machine machine, Predicate<Op> isAvailable) {
         return firstMatching(isAvailable.and(op -> isPossible(op, machine)));
@@ -164,7 +139,6 @@ public final class StepCandidates {
         return candidates().filter(test).findFirst().orElse(null);
     }
 
-    /** {@code op.guard} returns the reason why the specification rejects a step, or null if the step is possible. */
     private static boolean isPossible(Op op, Machine machine) {
         return op.guard(machine) == null;
     }
@@ -175,7 +149,6 @@ public final class StepCandidates {
         return reason != null && !WRONG_CHOICE.contains(reason);
     }
 
-    /** The candidates in order of preference. */
     private Stream<Op> candidates() {
         return IntStream.range(0, combinations.count()).mapToObj(this::candidate);
     }

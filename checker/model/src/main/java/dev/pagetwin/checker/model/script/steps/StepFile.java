@@ -18,21 +18,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A parsed step file: a hand-written list of steps for the model, one on each line. With such a file, a user tests one
- * exact order of events. {@code checker/docs/step-files.md} describes the format. In short:
- *
- * <ul>
- *   <li>Optional settings come first. A {@code bounds} line gives the sizes of the machine, and a {@code profile} line
- *       the kernel's options. A {@code preset} line names a predefined set of both. See {@link StepSettings}.
- *   <li>A step is an optional number, the name of an operation, arguments such as {@code va=v1}, and optionally
- *       {@code =} and the expected result. Omitted arguments are chosen when the step runs.
- *   <li>The word {@code finish} runs the kernel calls in progress to their end.
- *   <li>{@code #} starts a comment.
- * </ul>
- *
- * <p>To make a step file from a counterexample, delete its header except the {@code bounds} and {@code profile} lines.
- */
+/** A parsed list of hand-written steps, in the format of {@code checker/docs/step-files.md}. */
 public final class StepFile {
     public static final String EXTENSION = ".steps";
 
@@ -40,10 +26,8 @@ public final class StepFile {
     private final StepSettings settings;
     private final Bounds bounds;
 
-    /** The steps and the {@code finish} lines, in order. */
     private final List<WrittenLine> lines;
 
-    /** For each step, the ways in which its omitted arguments can be filled in. */
     private final Map<WrittenStep, StepCandidates> candidatesByStep = new IdentityHashMap<>();
 
     private StepFile(String name, StepSettings settings, List<WrittenLine> lines) throws CexException {
@@ -52,8 +36,7 @@ public final class StepFile {
         this.lines = lines;
         this.bounds = settings.bounds(lines);
         for (WrittenStep step : WrittenLine.steps(lines)) {
-            // A bulk step is a whole system call on a range of pages. The size of the machine cannot be inferred from
-            // such a step. It is usually copied from a counterexample, whose bounds line must then be copied too.
+            // The size of the machine cannot be inferred from a bulk step.
             if (WrittenStep.isBulk(step.kind()) && !settings.hasBounds()) {
                 throw new CexException(
                         name, step.line(), /* column= */ 1, "a bulk step needs the bounds line of its counterexample");
@@ -70,11 +53,7 @@ public final class StepFile {
         candidatesByStep.putAll(whole.candidatesByStep);
     }
 
-    /**
-     * Whether the text has a step, and nothing but steps, settings and comments.
-     *
-     * @throws CexException if the text is too long, or has an invisible character
-     */
+    /** @throws CexException if the text is too long, or has an invisible character */
     public static boolean hasOnlySteps(byte[] bytes) throws CexException {
         boolean hasStep = false;
         for (Line line : StepFileLines.read(/* name= */ "", bytes)) {
@@ -88,11 +67,7 @@ public final class StepFile {
         return hasStep;
     }
 
-    /**
-     * Parses a file. {@code name} is used in error messages.
-     *
-     * @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long
-     */
+    /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         StepFile file = parseDraft(name, bytes);
         if (file.length() == 0) {
@@ -132,21 +107,16 @@ public final class StepFile {
         return new CexException(name, /* line= */ 1, /* column= */ 1, steps + " steps", "1 to " + CexLimits.MAX_STEPS);
     }
 
-    /** A long line may be wrapped over several lines of the file. Errors give the number of the first. */
     private static int firstLineNumber(Line line) {
         return line.pieces().get(0).lineNumber();
     }
 
-    /** Consumes the optional step number and the word after it, and returns that word. */
     private static Word readKeyword(WordCursor words) {
         Word first = words.next();
         return first.text().matches("[0-9]+") ? words.next() : first;
     }
 
-    /**
-     * The machine on which the file runs with this design (the implementation under test). If the design does not
-     * support the file's profile, the result has the closest profile that the design does support.
-     */
+    /** The file's machine, with the closest profile that the design supports. */
     public Bounds bounds(Design design) {
         return bounds.withProfile(design.adaptProfile(bounds.profile()));
     }
@@ -183,12 +153,7 @@ public final class StepFile {
                 this, lines.stream().filter(written -> written.line() < line).toList());
     }
 
-    /**
-     * Begins a run on the file's machine.
-     *
-     * @param compare how strictly the design is compared with the specification
-     * @throws NotApplicable if the file's profile line asks for an option that the design does not support
-     */
+    /** @throws NotApplicable if the file's profile line asks for an option that the design does not support */
     public LiveRun boot(Design design, Compare compare) throws NotApplicable {
         List<String> unsupported = settings.optionsThatDifferIn(bounds(design).profile());
         if (!unsupported.isEmpty()) {

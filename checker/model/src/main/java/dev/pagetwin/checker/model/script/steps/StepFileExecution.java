@@ -12,14 +12,8 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs the lines of a {@link StepFile} (a file of hand-written steps), one at a time, on both the specification and the
- * implementation under test. For each step, it fills in the omitted arguments and checks that the step is possible. If
- * it is not, the file's author gets an error message. Otherwise the step runs, and its result goes to
- * {@link LineResults}.
- */
+/** Runs the lines of a {@link StepFile} on the twin. A step that is not possible is an error for the file's author. */
 final class StepFileExecution {
-    /** The file's name, for error messages. */
     private final String file;
 
     /** The Linux release that the file models, or null if it names none. */
@@ -34,7 +28,6 @@ final class StepFileExecution {
         this.run = run;
     }
 
-    /** Whether the implementation has failed a check, or a step has not given the result that its line expects. */
     boolean isOver() {
         return run.isOver() || results.wrongResult() != null;
     }
@@ -43,7 +36,6 @@ final class StepFileExecution {
         return results;
     }
 
-    /** Runs a {@code finish} line, which takes the remaining steps of all kernel calls in progress. */
     void finish() {
         FinishKeyword.finishCallsIn(run, this::existsInRelease);
     }
@@ -66,7 +58,6 @@ final class StepFileExecution {
         }
     }
 
-    /** Each release of Linux lacks some operations. A file that names a release may not use those. */
     private boolean existsInRelease(Op op) {
         return release == null || release.supports(op);
     }
@@ -101,7 +92,6 @@ final class StepFileExecution {
         }
     }
 
-    /** The error for a step that cannot run. It also lists the steps that are possible in the current state. */
     private BadLine impossible(WrittenStep step, String reason) {
         List<String> possible = StepSuggestions.possibleSteps(run.machine(), this::existsInRelease);
         return new BadLine(file, step.line(), List.of(reason, "possible here: " + String.join(", ", possible)));

@@ -9,28 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Splits the text of a {@link StepFile} (a file of hand-written steps) into lines for the parser. In this class, a
- * <em>row</em> is a physical line of the file. A {@link Line} is one step or setting, which may be wrapped over several
- * rows. A line has one {@link Line.Piece} for each of its rows, so that an error message can name the right row.
- */
+/** Splits a {@link StepFile} into lines. A row is a physical line, and a {@link Line} may be wrapped over several. */
 final class StepFileLines {
-    /** In a counterexample, this row stands before and after the steps. Users may paste it along with the steps. */
+    /** Users may paste this row of a counterexample along with its steps. */
     private static final String SEPARATOR = "---";
 
-    /**
-     * The start of a row that continues the previous row. Such a row is indented, and begins with an argument
-     * ({@code va=v0}) or with the result ({@code = ok}).
-     */
+    /** A row continues the previous one if it is indented, and begins with an argument or the result. */
     private static final Pattern CONTINUATION = Pattern.compile(" +[a-z]*=");
 
-    /** The first row of a counterexample's footer. */
     private static final Pattern FOOTER_START = Pattern.compile("diverge +step [0-9]+");
 
     /** A field of the footer, a difference, or a wrapped part of either. */
     private static final Pattern FOOTER_ROW = Pattern.compile("(harm|why) .*|  \\S.*  spec .*|    (spec|impl) .*");
 
-    /** The indentation of the wrapped part of a field. */
     private static final String WRAPPED_FIELD = " ".repeat(9);
 
     /** The longest step or setting, without its comment. */
@@ -38,10 +29,7 @@ final class StepFileLines {
 
     private StepFileLines() {}
 
-    /**
-     * The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is
-     * left out.
-     */
+    /** Drops comments, blank lines and a counterexample's footer, and joins wrapped lines. */
     static List<Line> read(String name, byte[] bytes) throws CexException {
         List<String> rows = CexTextRules.decode(name, bytes).lines().toList();
         List<Line> lines = new ArrayList<>();
@@ -92,7 +80,6 @@ final class StepFileLines {
                 && (isPathOfDifference || FOOTER_ROW.matcher(text).matches());
     }
 
-    /** Appends a row to the line that it continues. The new piece records the row's number and indentation. */
     private static Line joined(Line start, String continuation, int rowNumber) {
         String rest = continuation.stripLeading();
         List<Line.Piece> pieces = new ArrayList<>(start.pieces());

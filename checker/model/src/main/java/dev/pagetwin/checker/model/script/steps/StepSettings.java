@@ -23,27 +23,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the settings at the top of a {@link StepFile} (a file of hand-written steps), and turns them into the
- * configuration of a machine. There are three kinds of line, all optional:
- *
- * <ul>
- *   <li>{@code bounds} gives sizes of the machine, such as {@code pages=4};
- *   <li>{@code profile} gives options of the kernel, such as {@code slotcache=off};
- *   <li>{@code preset} names a predefined set of sizes and options.
- * </ul>
- *
- * <p>{@link BoundsReader} and {@link ProfileReader} parse such lines for counterexample files, but need them complete.
- * So {@link #bounds} first builds complete lines, with defaults for what the file omits.
+ * Reads a {@link StepFile}'s optional {@code preset}, {@code bounds} and {@code profile} lines. {@link BoundsReader}
+ * and {@link ProfileReader} need complete lines, so {@link #bounds} first adds defaults for what the file omits.
  */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
 
     private final String file;
 
-    /** The sizes that the file gives, by name. A {@link Word} knows its place in the file, for error messages. */
     private final Map<String, Word> givenSizes = new HashMap<>();
 
-    /** The options that the file gives, by name. */
     private final Map<String, Word> givenOptions = new TreeMap<>();
 
     private @Nullable Preset preset;
@@ -53,8 +42,8 @@ final class StepSettings {
     }
 
     /**
-     * Reads the words after one of the {@link #KEYWORDS}. A {@code preset} line and a {@code bounds} line are read
-     * alike: a word with {@code =} is a size, and any other word is the name of a preset.
+     * On a {@code preset} or {@code bounds} line alike, a word with {@code =} is a size, and any other word names a
+     * preset.
      */
     void read(Word keyword, WordCursor words) throws CexException {
         do {
@@ -79,10 +68,7 @@ final class StepSettings {
         }
     }
 
-    /**
-     * The machine's sizes and options. What the file omits comes from the preset. Without a preset, the sizes are
-     * inferred from the steps, and the options have their defaults.
-     */
+    /** What the file omits comes from the preset. Without one, the sizes are inferred from the steps. */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
         return boundsWithDefaults(defaultValues(lines));
     }
@@ -110,7 +96,6 @@ final class StepSettings {
         return bounds;
     }
 
-    /** The value that each size and option has if the file omits it. */
     private Map<String, String> defaultValues(List<WrittenLine> lines) throws CexException {
         return preset == null ? defaultsWithoutPreset(lines) : sizesAndOptionsOf(preset.bounds());
     }
@@ -122,21 +107,19 @@ final class StepSettings {
         return defaults;
     }
 
-    /** The values as a file would write them, by name: for example, {@code "4"} for {@code "pages"}. */
     private static Map<String, String> sizesAndOptionsOf(Bounds bounds) {
         Map<String, String> values = SettingsText.parsePairs(CexPrinter.formatBounds(bounds));
         values.putAll(optionsOf(bounds.profile()));
         return values;
     }
 
-    /** The values as a file would write them, by name: for example, {@code "off"} for {@code "slotcache"}. */
     private static Map<String, String> optionsOf(Profile profile) {
         return SettingsText.parsePairs(CexPrinter.formatProfile(profile));
     }
 
     /**
-     * With {@code regions=}, the RAM that stores a page's tags is reserved only on demand, so a new page may have none.
-     * But {@code scrub=on} writes zero tags to every new page.
+     * With {@code regions=} a new page may have no storage for its tags, but {@code scrub=on} writes tags to every new
+     * page.
      */
     private void rejectScrubWithRegions(Bounds bounds) throws CexException {
         Word errorPosition = givenOptions.containsKey("scrub") ? givenOptions.get("scrub") : givenSizes.get("regions");
@@ -154,7 +137,6 @@ final class StepSettings {
         }
     }
 
-    /** The file must not turn the swap slot cache on if it models a release of Linux that has no such cache. */
     private void requireSlotCacheInRelease(Profile profile) throws CexException {
         LinuxRelease release = release();
         Word slotCache = givenOptions.get("slotcache");
@@ -168,7 +150,6 @@ final class StepSettings {
         return release.supports(new FlushSlot(SlotId.of(0)));
     }
 
-    /** Whether the file says anything about the size of the machine. */
     boolean hasBounds() {
         return preset != null || !givenSizes.isEmpty();
     }
@@ -188,7 +169,6 @@ final class StepSettings {
         return null;
     }
 
-    /** The options on the file's profile line that have another value in {@code actual}, each as {@code key=value}. */
     List<String> optionsThatDifferIn(Profile actual) {
         Map<String, String> values = optionsOf(actual);
         // formatProfile omits the default CPU, but the file may name it.

@@ -13,16 +13,12 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes the steps that an error message suggests to the author of a {@link StepFile}, in the short form in which they
- * are typed, such as {@code fault mm=B va=v1}.
+ * The steps that an error message suggests, in the short form in which they are typed, such as {@code fault mm=B
+ * va=v1}.
  */
 final class StepSuggestions {
     private StepSuggestions() {}
 
-    /**
-     * Lists, for an error message, one possible step of each kind of operation. Every location is tried, and the other
-     * arguments take their defaults.
-     */
     static List<String> possibleSteps(Machine machine, Predicate<Op> inRelease) {
         List<String> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -39,12 +35,10 @@ final class StepSuggestions {
         return isLocation(arg) ? arg.domain(bounds) : ArgumentDefaults.valuesToTry(arg, bounds);
     }
 
-    /** Whether the argument says where a step acts: in which process, at which address, or on which swap device. */
     private static boolean isLocation(OpKind.Arg arg) {
         return Set.of("mm", "va", "device").contains(arg.name());
     }
 
-    /** The name of a step, and its process, address and device unless they are the default. */
     static String abbreviated(Op op) {
         StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {

@@ -21,23 +21,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/**
- * Prints the run of a step file (a file of hand-written steps) for its author. Each step is printed with its result and
- * its arguments, including those that were chosen for it. Below a step, comments show the new state of each page that
- * the step has changed. The text is itself a valid step file.
- */
+/** Prints the run of a step file, with each page's new state as a comment. The text is itself a valid step file. */
 public final class Transcript {
     /**
      * If all processes together have more virtual pages than this, page states are printed only after the last step.
      */
     private static final int MAX_PAGES_TO_PRINT_PER_STEP = 256;
 
-    /** The description of an address that has no PTE and no page. Every address starts like this. */
     private static final String EMPTY = PageSummary.EMPTY.toString();
 
     private final StringBuilder text = new StringBuilder();
 
-    /** For each process, the state of each of its pages as it was last printed. */
     private final Map<MmId, List<String>> lastPrinted = new HashMap<>();
 
     private final LiveRun run;
@@ -75,14 +69,12 @@ public final class Transcript {
         return lines;
     }
 
-    /** Records each step of a run that has just begun, until {@link #stopAndGetText} is called. */
     public static Transcript startRecording(LiveRun run) {
         Transcript transcript = new Transcript(run);
         run.afterEachStep(transcript::add);
         return transcript;
     }
 
-    /** Adds the step that the twin has just taken. */
     private void add(Op op) {
         Bounds bounds = twin.machine().bounds();
         stepNumber++;
@@ -97,7 +89,7 @@ public final class Transcript {
         }
     }
 
-    /** Stops the recording, and returns the text. Call this only if the run has not failed. */
+    /** Call this only if the run has not failed. */
     public String stopAndGetText() {
         Consumer<Op> noListener = _ -> {};
         run.afterEachStep(noListener);
@@ -105,7 +97,6 @@ public final class Transcript {
         return text.toString();
     }
 
-    /** Prints the pages whose state has changed. Adjacent pages that change to the same state share a line. */
     private void printChanges() {
         for (MmId mm : twin.machine().bounds().mmIds()) {
             List<String> now = describePages(mm);
@@ -124,7 +115,6 @@ public final class Transcript {
         }
     }
 
-    /** The current state of each page of a process, in words. */
     private List<String> describePages(MmId mm) {
         Machine machine = twin.machine();
         List<String> descriptions = new ArrayList<>();
@@ -137,10 +127,7 @@ public final class Transcript {
         return descriptions;
     }
 
-    /**
-     * Counts the adjacent pages from {@code first} on that have all changed to the same new state. Returns 0 if page
-     * {@code first} has not changed.
-     */
+    /** Returns 0 if page {@code first} has not changed. */
     private static int countPagesChangedAlike(List<String> before, List<String> now, int first) {
         String newState = now.get(first);
         int end = first;
@@ -154,7 +141,6 @@ public final class Transcript {
         return end - first;
     }
 
-    /** Prints a comment such as {@code # A v0..v3: no-pte no-folio}. */
     private void printRange(MmId mm, int first, int pageCount, String state) {
         String range = Va.of(first) + (pageCount == 1 ? "" : ".." + Va.of(first + pageCount - 1));
         text.append("    # " + mm + " " + range + ": " + state + "\n");

@@ -7,7 +7,6 @@ sealed interface WrittenLine permits WrittenStep, WrittenLine.FinishLine {
     /** The line number, from 1. */
     int line();
 
-    /** The lines that are steps. */
     static List<WrittenStep> steps(List<WrittenLine> lines) {
         return lines.stream()
                 .filter(WrittenStep.class::isInstance)
@@ -15,6 +14,5 @@ sealed interface WrittenLine permits WrittenStep, WrittenLine.FinishLine {
                 .toList();
     }
 
-    /** The word {@link FinishKeyword#WORD}. */
     record FinishLine(int line) implements WrittenLine {}
 }

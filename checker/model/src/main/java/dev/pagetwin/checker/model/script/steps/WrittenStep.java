@@ -19,36 +19,26 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One parsed line of a {@link StepFile}, a hand-written list of steps. An example is {@code stg va=v0 tag=1 = ok}: the
- * name of an operation, its arguments, and after a lone {@code =} the expected result. Arguments that the line omits
- * are chosen when the step runs.
- *
- * @param line the line number, from 1
- * @param kind the operation that the line names
- * @param arguments the values that the line gives, by the argument's name
- * @param expected the result that the line gives, or null
+ * One step of a {@link StepFile}, such as {@code stg va=v0 tag=1 = ok}. Lines count from 1, and {@code expected} may be
+ * null.
  */
 record WrittenStep(
         int line,
         OpKind kind,
         Map<String, Word> arguments,
         @Nullable Result expected) implements WrittenLine {
-    /**
-     * An obsolete syntax, which gets a helpful error. Older files wrote {@code fork.begin} for today's {@code fork}.
-     */
+    /** Older files wrote {@code fork.begin} for {@code fork}, which gets a helpful error. */
     private static final String OLD_SUFFIX = ".begin";
 
     /** The arguments that a line may not omit, because they have no obvious default. */
     private static final Set<String> REQUIRED = Set.of("tag", "data", "advice");
 
-    /** Parses the words after the operation's name. */
     static WrittenStep parse(int line, Word name, WordCursor words) throws CexException {
         OpKind kind = kind(name);
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         Map<String, Word> arguments = new HashMap<>();
         Word word = words.next();
         while (!word.isEndOfLine() && !word.is("=")) {
-            // Any step may also have the argument race=, which says what another CPU does during the step.
             boolean isRace = word.text().startsWith(Raced.ARGUMENT + "=");
             word.parseKeyValueInto(arguments, isRace ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
@@ -67,15 +57,11 @@ record WrittenStep(
         return new WrittenStep(line, kind, arguments, expected);
     }
 
-    /**
-     * Whether a line must give this argument. An omitted argument gets a value that the specification accepts. For a
-     * bulk step, the specification cannot tell in advance which values would work, so every argument is required.
-     */
+    /** For a bulk step, the specification cannot tell in advance which values would work, so all are required. */
     private static boolean isRequired(OpKind kind, String key) {
         return REQUIRED.contains(key) || (key.equals("prot") && kind.type() == Mprotect.class) || isBulk(kind);
     }
 
-    /** Whether the operation is a {@link Bulk} step: a whole system call over many pages. */
     static boolean isBulk(OpKind kind) {
         return Bulk.class.isAssignableFrom(kind.type());
     }
@@ -100,10 +86,7 @@ record WrittenStep(
         }
     }
 
-    /**
-     * Parses the expected result. A value is normally one hexadecimal digit, but a to f may also be written as 10 to
-     * 15.
-     */
+    /** The values a to f may also be written as 10 to 15. */
     private static Result result(Word phrase) throws CexException {
         if (phrase.text().matches("1[0-5]")) {
             return new Result.Value(Integer.parseInt(phrase.text()));

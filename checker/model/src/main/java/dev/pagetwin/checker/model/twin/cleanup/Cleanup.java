@@ -19,21 +19,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a run of the model with steps that bring hidden bugs to light. The design under test may keep tags anywhere
- * while a page is swapped out or migrating. So many losses show only when the page is mapped again, and leaks show only
- * when everything is freed. The cleanup does this:
- *
- * <ol>
- *   <li>Finish all system calls and page faults in progress.
- *   <li>Read back every mapped page, from swap if necessary ({@link PageReadBack}).
- *   <li>Unmap everything, and read back the shmem pages that no process had mapped.
- *   <li>Free the rest, and end a running swapoff.
- *   <li>If the machine has RAM that holds either tags or data (dynamic tag storage), check that the blocks without tags
- *       can hold data again ({@link TagStorageReuse}).
- * </ol>
- *
- * <p>The {@link LiveRun} checks these steps like any other. If the user has restricted the run to some operations, the
- * cleanup obeys that, and may stay incomplete.
+ * Ends a run with steps that bring hidden bugs to light: many losses show only when a page is mapped again, and leaks
+ * only when everything is freed. It finishes all calls, reads every page back, frees it, and puts data into unused tag
+ * storage. If the user has restricted the run to some operations, it may stay incomplete.
  */
 public final class Cleanup {
     private static final Predicate<Pfn> ALL_BLOCKS = _ -> true;
@@ -45,7 +33,6 @@ public final class Cleanup {
     private final PageReadBack pageReadBack;
     private final TagStorageReuse tagStorageReuse;
 
-    /** @param goals finds the steps for tasks such as "finish all calls", and chooses the frames and slots for them */
     public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.calls = new WholeCallRunner(run, goals);
@@ -60,7 +47,7 @@ public final class Cleanup {
     }
 
     /**
-     * A shorthand for the usual case: appends the whole cleanup to a run, without random choices.
+     * Appends the whole cleanup to a run, without random choices.
      *
      * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
@@ -69,8 +56,7 @@ public final class Cleanup {
     }
 
     /**
-     * Compares the whole states of the specification and the implementation, and then takes the steps of the cleanup.
-     * Stops early if the run fails or reaches its step limit.
+     * Compares the whole states first. Stops early if the run fails or reaches its step limit.
      *
      * @throws IllegalStateException if the cleanup gets stuck. It chooses its steps from the specification's state, so
      *     that is a bug in pagetwin and not in the design
@@ -83,9 +69,8 @@ public final class Cleanup {
     }
 
     /**
-     * Cleans up in the middle of a run. One process stays alive, so that the run can go on.
+     * Cleans up in the middle of a run. One process stays alive, which may be any if {@code survivor} is null.
      *
-     * @param survivor the process that is to stay alive, or null if any process will do
      * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public void appendWithSurvivor(@Nullable MmId survivor) {
@@ -110,7 +95,7 @@ public final class Cleanup {
         tearDown();
         endSwapoff();
         reuseTagStorage(ALL_BLOCKS);
-        // A long run compares the two sides' states only now and then. The final state must not be left out.
+        // A long run compares the states only now and then, but must not leave out the final state.
         run.checkStateIfSkipped();
         UnfinishedCleanup.requireDone(run, leftOver(run.machine()).isEmpty(), "free everything");
     }
@@ -127,17 +112,12 @@ public final class Cleanup {
         }
     }
 
-    /** Frees all memory. Only the last process remains, without VMAs. */
+    /** Only the last process remains, without VMAs. */
     public void tearDown() {
         tearDownUntil(NEVER_STOP);
     }
 
-    /**
-     * Takes the steps of teardown until no step is left, the next step matches {@code stopsBefore}, or the next step
-     * cannot begin.
-     */
     private void tearDownUntil(Predicate<Op> stopsBefore) {
-        // Teardown.next() proposes the next call that frees something, such as an unpin, an exit or an munmap.
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
             // If the widened call cannot begin, fall back to the call as it was proposed.
@@ -152,10 +132,7 @@ public final class Cleanup {
         }
     }
 
-    /**
-     * Widens an munmap of one page to all adjacent mapped pages; returns any other step unchanged. Unmapping page by
-     * page would take thousands of steps on a large machine.
-     */
+    /** Unmapping page by page would take thousands of steps on a large machine. */
     private Op widenMunmap(Op op) {
         if (!(op instanceof Munmap munmap)) {
             return op;
@@ -172,40 +149,34 @@ public final class Cleanup {
     /** Completes or interrupts a swapoff, and enables every device again. */
     public void endSwapoff() {
         for (SwapDeviceId device : run.machine().bounds().deviceIds()) {
-            // Each step is skipped unless it applies. So the swapoff is interrupted only if it could not finish.
+            // Each step is skipped unless it applies, so the swapoff is interrupted only if it could not finish.
             run.takeIfEnabled(new Swapoff.Finish(device));
             run.takeIfEnabled(new Swapoff.Interrupt(device));
             run.takeIfEnabled(new Swapon(device));
         }
     }
 
-    /**
-     * Stores data in blocks of dynamic tag storage, and frees it again.
-     *
-     * @param blocks selects the blocks, by their first frame
-     */
+    /** Stores data in the blocks of tag storage whose first frame is selected, and frees it again. */
     public void reuseTagStorage(Predicate<Pfn> blocks) {
         tagStorageReuse.storeDataInBlocks(blocks);
     }
 
-    /** Names the calls, pages and slots that a cleanup would still have to finish or free. */
     public static List<String> leftOver(Machine m) {
         return UnfinishedCleanup.listLeftOver(m);
     }
 
     // ---- smaller parts of the cleanup, which long random tests also use in the middle of a run
 
-    /** Takes the first step of a call if it is enabled, and finishes all calls. Returns whether that step succeeded. */
+    /** Takes the first step if it is enabled, and finishes all calls. Returns whether that step succeeded. */
     public boolean tryWholeCall(Op first) {
         return calls.runToEnd(first);
     }
 
-    /** Finishes every call and unlocks every folio. A running swapoff is left running. */
+    /** Finishes every call and unlocks every folio, but leaves a swapoff running. */
     public void finishCalls() {
         calls.finishAll();
     }
 
-    /** Makes the page at an address accessible, and frees other pages if memory is short. */
     public void readBack(MmId mm, Va va) {
         pageReadBack.makeAccessible(mm, va);
     }
@@ -215,7 +186,6 @@ public final class Cleanup {
         discarder.discard(mm, va, pages);
     }
 
-    /** Frees the pages that are in memory, to make room for those in swap. */
     public void discardResidentPages() {
         discarder.discardResidentPages();
     }

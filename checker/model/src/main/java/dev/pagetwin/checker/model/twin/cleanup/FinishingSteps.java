@@ -28,22 +28,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds the next step that brings work in progress nearer to its end. Such work is a <em>call</em> (a system call or
- * page fault of a process), or the reclaim or migration of a locked folio. {@link KernelGoals} uses this to let the
- * kernel finish what it has begun.
- *
- * <p>An expression such as {@code new Batch.Zap(mm)} only describes a candidate step, and runs nothing. The {@link
- * StepChooser} returns the first candidate that is possible in the specification's state {@code m}, or null. For a step
- * that needs a new page, it also picks a free frame.
- */
+/** Finds the next step of work in progress: a call, or the reclaim or migration of a locked folio. */
 final class FinishingSteps {
-    /** Caches {@link #listSimpleCallSteps} for each process. */
     private static final Map<MmId, Op[]> SIMPLE_CALL_STEPS = new ConcurrentHashMap<>();
 
     private FinishingSteps() {}
 
-    /** The next step of any call, or else of any locked folio; null if there is none. */
     static @Nullable Op nextStepOfAnyWork(StepChooser chooser, Machine m) {
         for (MmId mm : m.bounds().mmIds()) {
             Op op = nextStepOfCall(chooser, m, mm);
@@ -61,7 +51,7 @@ final class FinishingSteps {
         return null;
     }
 
-    /** The next step of a process's call, or null. The call is given up only if nothing else is possible. */
+    /** The call is given up only if nothing else is possible. */
     static @Nullable Op nextStepOfCall(StepChooser chooser, Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
             return null;
@@ -79,13 +69,11 @@ final class FinishingSteps {
         return allocatingStep != null ? allocatingStep : chooser.firstPossible(m, waysToGiveUp(mm));
     }
 
-    /** A step that handles several PTEs at once, or null. */
     private static @Nullable Op findBatchStep(StepChooser chooser, Machine m, MmId mm) {
         return chooser.firstPossible(
                 m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
     }
 
-    /** A step that reads a page from swap or copies a page, into a free frame; or null. */
     private static @Nullable Op findStepWithNewPage(StepChooser chooser, Machine m, MmId mm) {
         if (chooser.bypassesSwapCache()) {
             Op bypassingRead =
@@ -102,10 +90,7 @@ final class FinishingSteps {
         return chooser.withFreeFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
     }
 
-    /**
-     * The steps that continue and may end a call of the process without giving it up, and need no address, frame or
-     * slot. They are derived from the list of all operations, so that a new operation needs no entry here.
-     */
+    /** Derived from the list of all operations, so that a new operation needs no entry here. */
     private static Op[] listSimpleCallSteps(MmId mm) {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
         List<Op> steps = new ArrayList<>();
@@ -120,7 +105,6 @@ final class FinishingSteps {
         return steps.toArray(Op[]::new);
     }
 
-    /** Whether an operation is a later step of a call, and may end that call or other work. */
     private static boolean continuesCall(OpKind kind) {
         boolean canCompleteWork = kind.ends() != Ends.NOTHING;
         return canCompleteWork && requiresRunningCall(kind);
@@ -130,7 +114,6 @@ final class FinishingSteps {
         return kind.rejections().contains(Rejection.NO_SUCH_CALL);
     }
 
-    /** An {@code Op.Alloc} argument says whether a memory allocation in the step succeeds. */
     private static boolean takesOnlyProcessAndAllocations(OpKind kind) {
         return kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
     }
@@ -156,7 +139,6 @@ final class FinishingSteps {
         };
     }
 
-    /** The next step towards unlocking a folio, or null. */
     static @Nullable Op nextStepOfFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
             // End the writeback, or undo the isolation by reclaim. Other locks end with their migration or collapse.
@@ -164,8 +146,7 @@ final class FinishingSteps {
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
-            // A destination is allocated, but has not replaced the folio yet. Replace it, or else undo the migration.
-            // "busy" would simulate another task that holds a transient reference to the page.
+            // The destination has not replaced the folio yet. Replace it, or else undo the migration.
             Op replace = new Migrate.Move(head, /* busy= */ false);
             boolean wouldSucceed = replace.apply(m).result().equals(Result.OK); // apply() does not change m
             return chooser.firstPossible(m, wouldSucceed ? replace : new Migrate.Undo(head));

@@ -26,29 +26,15 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plays the kernel's part in a run: finds the steps that carry out a task such as "swap this page out" or "finish all
- * calls". The {@link Cleanup} and the random tests use it.
- *
- * <p>Each task is a {@link Goal}, a function from the specification's state {@code m} to the next step, or to null once
- * it is done or stuck. Most goals follow no fixed script. They list the steps that could help, and take the first that
- * is possible in {@code m}. So they work from any state, on a machine of any size.
- *
- * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. The inherited
- * {@code firstPossible} picks among such steps, and {@code withFreeFrames} finds free frames for a step. Both return
- * null if the specification or the user rules out every step. A <em>call</em> is a system call or page fault, and may
- * take several steps.
+ * Plays the kernel's part in a run, with a {@link Goal} for each task such as "swap this page out". Most goals take the
+ * first possible step that could help, so they work from any state, on a machine of any size.
  */
 public class KernelGoals extends StepChooser {
-    /**
-     * Goals that always take the lowest free frame and swap slot.
-     *
-     * @param allowed accepts the operations that the user has not forbidden
-     */
+    /** Goals that always take the lowest free frame and swap slot. */
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
         this(allowed, lowestFreeOf(bounds.pages()), lowestFreeOf(bounds.slots()));
     }
 
-    /** A placement that begins every search for a free frame or slot at number 0. */
     private static Placement lowestFreeOf(int count) {
         return new Placement(count, /* first= */ 0, /* stride= */ 0);
     }
@@ -59,15 +45,11 @@ public class KernelGoals extends StepChooser {
 
     // ---- choices that random tests override
 
-    /**
-     * Which frames of a block of tag storage (RAM that holds either tags or data) {@link TagStorageReuse} fills with
-     * data. The default, index 0, is only the block's first frame.
-     */
+    /** The frames of a block that {@link TagStorageReuse} fills with data. */
     protected List<Integer> frameIndexesToFillWithData(int blockPages) {
         return List.of(0);
     }
 
-    /** The step that populates an anonymous address, or null if that is not possible, as when no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         return withFreeFrames(m, ORDER_0, page -> new Fault(mm, va, write, page));
     }
@@ -114,19 +96,16 @@ public class KernelGoals extends StepChooser {
         return writeProtectionFault(m, mm, va);
     }
 
-    /** Whether a PTE is kept inaccessible until its page has storage for its tags. */
     static boolean waitsForTagStorage(@Nullable Pte pte) {
         return pte instanceof Pte.Present entry && entry.waits();
     }
 
-    /** Maps the shmem file's page or looks it up in swap. If the file has a hole at this offset, adds a new page. */
     private @Nullable Op shmemFault(Machine m, MmId mm, Va va, boolean write, Offset offset) {
         return m.file().entries().has(offset)
                 ? firstPossible(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
                 : withFreeFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
     }
 
-    /** For a write to a present, read-only page: reuses the page, whether a PTE or a PMD maps it, or else copies it. */
     private @Nullable Op writeProtectionFault(Machine m, MmId mm, Va va) {
         Op reuse = firstPossible(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
         return reuse != null
@@ -134,15 +113,11 @@ public class KernelGoals extends StepChooser {
                 : withFreeFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
     }
 
-    /** Writes a folio to swap, and frees it. */
     public Goal swapOut(Pfn page) {
         return m -> m.free(page) ? null : SwapSteps.nextStepOfSwapOut(this, m, m.head(page));
     }
 
-    /**
-     * Uses swapoff to bring back the swapped-out page at an address. If no swapoff is running, begins one on the page's
-     * device. Does not end the swapoff.
-     */
+    /** Begins a swapoff on the page's device if none is running. Does not end it. */
     public Goal bringBackBySwapoff(MmId mm, Va va) {
         return m -> {
             SlotId slot = m.alive(mm) ? slotAt(m, mm, va) : null;
@@ -160,12 +135,11 @@ public class KernelGoals extends StepChooser {
         return m -> SwapSteps.nextStepOfUnuse(this, m, mm, va);
     }
 
-    /** Brings back all pages of the device that is in swapoff, and ends the swapoff. No call may be in progress. */
+    /** No call may be in progress. */
     public Goal finishSwapoff() {
         return m -> SwapSteps.nextStepOfSwapoff(this, m);
     }
 
-    /** The swap slot of the private or shmem page at an address, or null if the page is not in swap. */
     public static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
         if (m.mm(mm).ptes().get(va) instanceof Pte.Swap entry) {
             return entry.slot();
@@ -174,14 +148,12 @@ public class KernelGoals extends StepChooser {
         return offset == null ? null : m.file().swapped(offset);
     }
 
-    /** Moves a folio to other frames. */
     public Goal migrate(Pfn page) {
         Goal copy = m -> copyStep(m, page);
         Goal copyAtMostOnce = copy.once();
         return unmapForMigration(page).then(copyAtMostOnce).then(finishAllWork());
     }
 
-    /** The step that copies a migrating folio into free frames of the same order, or null. */
     private @Nullable Op copyStep(Machine m, Pfn page) {
         if (m.free(page)) {
             return null;
@@ -189,29 +161,25 @@ public class KernelGoals extends StepChooser {
         return withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
     }
 
-    /** Replaces the PTEs of a folio by migration entries. */
     public Goal unmapForMigration(Pfn page) {
         Goal isolate = goalOfOneStep(new Migrate.Isolate(page));
         Goal unmapEachPte = m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new);
         return isolate.then(unmapEachPte);
     }
 
-    /** Finishes every call, and unlocks every folio. A running swapoff is left running. */
+    /** Finishes every call and unlocks every folio, but leaves a swapoff running. */
     public Goal finishAllWork() {
         return m -> FinishingSteps.nextStepOfAnyWork(this, m);
     }
 
-    /** Ends the call of one process. */
     public Goal finishCall(MmId mm) {
         return m -> callStep(m, mm);
     }
 
-    /** The next step of a process's call, or null. */
     protected final @Nullable Op callStep(Machine m, MmId mm) {
         return FinishingSteps.nextStepOfCall(this, m, mm);
     }
 
-    /** The next step towards unlocking a folio, or null. */
     protected final @Nullable Op stepTowardsUnlocking(Machine m, Pfn head) {
         return FinishingSteps.nextStepOfFolio(this, m, head);
     }

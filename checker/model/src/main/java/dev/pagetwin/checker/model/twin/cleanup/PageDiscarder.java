@@ -35,10 +35,7 @@ final class PageDiscarder {
         }
     }
 
-    /**
-     * Frees the pages that are in memory: first the mapped pages, and then the swap cache. Swap can hold more pages
-     * than memory, so the pages that the cleanup has already read must make room for the pages still in swap.
-     */
+    /** Swap can hold more pages than memory, so the pages already read must make room for those still in swap. */
     void discardResidentPages() {
         calls.finishAll();
         for (MmId mm : run.machine().mms().keys()) {
@@ -57,7 +54,6 @@ final class PageDiscarder {
         }
     }
 
-    /** Frees the swap slot of a page in the swap cache if possible, and otherwise reclaims the page. */
     private void removeFromSwapCache(Pfn page) {
         if (!run.takeIfEnabled(new FreeSwap(page))) {
             run.takeStepsOf(goals.swapOut(page));

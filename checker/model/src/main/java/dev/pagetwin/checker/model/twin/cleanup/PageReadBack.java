@@ -26,25 +26,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Makes every page accessible again at the end of a test run, from swap if necessary, as a part of the {@link Cleanup}.
- * Data or tags that were lost while a page was swapped out or migrating show only then.
- *
- * <p>To <em>read</em> a page here usually just means to fault it in. No load is needed, because the run compares the
- * implementation's state with the specification's, and that covers all data and tags of an accessible page.
+ * Makes every page accessible again for the {@link Cleanup}. A fault is usually enough, without a load, because the
+ * comparison of states covers all data and tags of an accessible page.
  */
 final class PageReadBack {
-    /**
-     * A page has one tag for each granule. If a run compares only the results of steps, and not the states, the cleanup
-     * loads the tags of this many granules of each page.
-     */
+    /** For a run that compares only results, the cleanup loads this many tags of each page. */
     private static final int GRANULES_LOADED = 4;
 
     private final LiveRun run;
 
-    /** Finds the steps for a task such as "fault this page in". */
     private final KernelGoals goals;
 
-    /** Makes whole system calls, each of which takes several steps. */
     private final WholeCallRunner calls;
 
     private final PageDiscarder discarder;
@@ -56,7 +48,7 @@ final class PageReadBack {
         this.discarder = discarder;
     }
 
-    /** Reads the pages of all VMAs. Returns the offsets of the shmem file's pages that were not read in this way. */
+    /** Returns the offsets of the shmem pages that no VMA has led to. */
     List<Offset> readMappedPages() {
         List<Offset> unreadShmem =
                 new ArrayList<>(run.machine().file().entries().keys());
@@ -66,7 +58,7 @@ final class PageReadBack {
         return unreadShmem;
     }
 
-    /** Reads either the swapped-out or the other pages of all VMAs. Returns the offsets of the shmem pages read. */
+    /** Returns the offsets of the shmem pages read. */
     private List<Offset> readMappings(boolean inSwap) {
         List<Offset> readShmem = new ArrayList<>();
         for (MmId mm : run.machine().mms().keys()) {
@@ -83,10 +75,7 @@ final class PageReadBack {
         return readShmem;
     }
 
-    /**
-     * Reads the shmem pages that no process has mapped: maps each at address 0, reads it, and frees it by punching a
-     * hole. The resident pages come first, and make room for the others.
-     */
+    /** Maps each page at address 0, and then punches it. The resident ones come first, and make room for the others. */
     void readUnmappedShmemPages(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
         Va va = Va.of(0);
@@ -113,16 +102,13 @@ final class PageReadBack {
         return run.machine().file().swapped(offset) != null;
     }
 
-    /** The specification records what user space has last stored, and calls that record the ghost state. */
     private static boolean lastStoredTagsAreZero(SharedFile file, Offset offset) {
         return file.ghost().at(offset).tags().isZero();
     }
 
     /**
-     * Makes a page accessible, and tries again with more free memory if that fails. A page for which no frame can be
-     * freed stays in swap, where the comparison of states checks its tags.
+     * Returns whether the page is mapped in the end. Without a frame it stays in swap, where its tags are compared.
      *
-     * @return whether the page is mapped in the end
      * @throws IllegalStateException if the page stays inaccessible although memory is not short
      */
     private boolean readPage(MmId mm, Va va) {
@@ -143,7 +129,6 @@ final class PageReadBack {
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
     }
 
-    /** Makes the page at an address accessible, and frees other pages if memory is short. */
     void makeAccessible(MmId mm, Va va) {
         if (run.isOver() || !isInaccessible(mm, va)) {
             return;
@@ -157,7 +142,7 @@ final class PageReadBack {
             calls.runToEnd(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
         }
         if (!run.takeStepsOf(goals.access(mm, va, /* write= */ false))) {
-            // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
+            // The fault has probably lacked a free frame. Make room, and try again.
             discarder.discardResidentPages();
             run.takeStepsOf(goals.access(mm, va, /* write= */ false));
         }
@@ -184,19 +169,14 @@ final class PageReadBack {
         }
     }
 
-    /** Loads a page's data and its first tags, so that they appear as results of steps. */
     private void loadDataAndTags(MmId mm, Va va) {
         run.takeIfEnabled(new Load(mm, va));
         int granules = Math.min(GRANULES_LOADED, run.machine().bounds().granules());
         for (int granule = 0; granule < granules; granule++) {
-            // LDG is the instruction that loads a tag.
             run.takeIfEnabled(new Ldg(mm, va, granule));
         }
     }
 
-    /**
-     * Whether the page at an address is in swap, has {@code PROT_NONE}, or waits until memory is reserved for its tags.
-     */
     private boolean isInaccessible(MmId mm, Va va) {
         Machine m = run.machine();
         boolean isPresentButInaccessible = m.mm(mm).ptes().get(va) instanceof Pte.Present entry
@@ -208,11 +188,7 @@ final class PageReadBack {
         return KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
-    /**
-     * Whether a shortage explains why a page is inaccessible: either no taggable frame is free, or no memory could be
-     * reserved for the page's tags. That can happen if frames were taken offline, or if the memory for the tags holds
-     * data that cannot be moved away.
-     */
+    /** A shortage can happen if frames were taken offline, or if the tag storage holds data that cannot be moved. */
     private boolean isBlockedByMemoryShortage(MmId mm, Va va) {
         if (Finishing.isOutOfMemory(run.machine())) {
             return true;

@@ -10,10 +10,7 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Chooses free page frames or swap slots for the steps of a test, as an allocator does. An instance handles either
- * frames or slots, and knows them only by their numbers. It takes the first free number from a cursor on.
- */
+/** Chooses free frames or swap slots, as an allocator does: the first free number from a cursor on. */
 public final class Placement {
     /** If the specification rejects a step for one of these reasons, it may accept it with another frame or slot. */
     private static final Set<Rejection> TRY_ANOTHER = EnumSet.of(
@@ -29,8 +26,6 @@ public final class Placement {
     private int cursor;
 
     /**
-     * @param count the number of frames or slots
-     * @param first the initial position of the cursor
      * @param stride how far the cursor moves after each choice. With 0, a freed number is reused at once. With a power
      *     of two, successive numbers have the same low bits, which exposes code that drops the high bits
      */
@@ -40,15 +35,7 @@ public final class Placement {
         this.stride = stride;
     }
 
-    /**
-     * Finds 2^order consecutive frames or slots for a step. Tries each aligned group of that size, from the cursor on
-     * and wrapping around.
-     *
-     * @param m the specification's current state
-     * @param step builds the step from the number of a group's first frame or slot
-     * @param allowed whether the test may take a step. The user can restrict a test to some operations
-     * @return the first step that the specification accepts and that is allowed, or null
-     */
+    /** Tries each aligned group of 2^order, and returns the first step that is accepted and allowed, or null. */
     @Nullable
     Op choose(Machine m, int order, IntPredicate isFree, IntFunction<Op> step, Predicate<Op> allowed) {
         int groups = count >> order;
@@ -59,7 +46,6 @@ public final class Placement {
                 continue;
             }
             Op op = step.apply(first);
-            // guard() returns null if the specification accepts the step.
             Rejection rejection = op.guard(m);
             if (rejection == null && allowed.test(op)) {
                 cursor = Math.floorMod(cursor + stride, count);

@@ -16,27 +16,16 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the next step of a test among candidates, and the free page frames or swap slots that the step needs. The
- * subclass {@link KernelGoals} uses these methods to carry out tasks of several steps, such as a swap-out.
- *
- * <p>A candidate is an {@link Op}, such as {@code new SwapIn.Lookup(mm, va)}. It only describes a step, and runs
- * nothing. A step is <em>possible</em> if the specification accepts it in the state {@code m}, and the user has not
- * excluded that kind of step from the test.
- *
- * <p>Where the kernel has a choice, this class always chooses the same way. Random tests vary the choices by overriding
- * {@link #batchesPtes}, {@link #bypassesSwapCache} and {@link #firstProcessOfRmapWalk}.
+ * Chooses the first possible step among candidates, and the free frames or slots that it needs. A step is possible if
+ * the specification accepts it, and the user has not excluded it. Random tests override the kernel's choices.
  */
 public abstract class StepChooser {
-    /** The order of a single page. */
     static final int ORDER_0 = 0;
 
-    /** Accepts the steps that the user has not excluded. */
     private final Predicate<Op> allowedByUser;
 
-    /** Chooses a free page frame whenever a step needs one. */
     private final Placement frames;
 
-    /** Chooses a free swap slot whenever a step needs one. */
     private final Placement slots;
 
     StepChooser(Predicate<Op> allowedByUser, Placement frames, Placement slots) {
@@ -50,7 +39,6 @@ public abstract class StepChooser {
         return true;
     }
 
-    /** Whether the next swap-in bypasses the swap cache, if it can. */
     protected boolean bypassesSwapCache() {
         return false;
     }
@@ -60,7 +48,6 @@ public abstract class StepChooser {
         return 0;
     }
 
-    /** The first of the steps that is possible, or null. */
     protected final @Nullable Op firstPossible(Machine m, Op... steps) {
         for (Op op : steps) {
             if (isAcceptedBySpecification(m, op) && allowedByUser.test(op)) {
@@ -70,24 +57,17 @@ public abstract class StepChooser {
         return null;
     }
 
-    /** Whether the specification accepts the step. Its guard returns the reason for a rejection, or null. */
     static boolean isAcceptedBySpecification(Machine m, Op op) {
         return op.guard(m) == null;
     }
 
-    /**
-     * A {@link Goal} is a task that supplies its steps one by one. This goal supplies a single step: the first of the
-     * choices that is possible.
-     */
+    /** A goal of a single step: the first of the choices that is possible. */
     protected final Goal goalOfOneStep(Op... choices) {
         Goal goal = m -> firstPossible(m, choices);
         return goal.once();
     }
 
-    /**
-     * Walks the PTEs and migration entries of a folio, as a reverse map walk does, and builds a step for each. Returns
-     * the first of these steps that is possible, or null.
-     */
+    /** Builds a step for each PTE and migration entry of a folio, and returns the first that is possible, or null. */
     protected final @Nullable Op firstPossibleAtMappings(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
         int firstMm = firstProcessOfRmapWalk(mms.size());
@@ -107,16 +87,11 @@ public abstract class StepChooser {
         return null;
     }
 
-    /**
-     * Finds 2^order free frames, and returns what {@code step} builds from the first of them. Returns null if the step
-     * is not possible with any frames.
-     */
+    /** Returns what {@code step} builds from the first of 2^order free frames, or null if no frames will do. */
     protected final @Nullable Op withFreeFrames(Machine m, int order, Function<Pfn, Op> step) {
-        // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
         return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowedByUser);
     }
 
-    /** Like {@link #withFreeFrames}, but finds swap slots. */
     final @Nullable Op withFreeSlots(Machine m, int order, Function<SlotId, Op> step) {
         return slots.choose(
                 m,

@@ -25,21 +25,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds the next step of a swap-out or a swapoff. {@link KernelGoals} asks again after each step, until the work is
- * done.
- *
- * <p>Each method builds candidate steps, and passes them to a {@link StepChooser}. The chooser returns the first
- * candidate that is possible in the state {@code m}, or null. In the arguments of a step, {@code OK} lets a memory
- * allocation succeed, and {@code busy = false} means that no other task holds a transient reference to the page.
- */
+/** Finds the next step of a swap-out or a swapoff. */
 final class SwapSteps {
     private SwapSteps() {}
 
     /**
-     * The next step of swapping a folio out, or null. The swap-out begins by isolating the folio, which locks it. The
-     * model records who holds a folio's lock: {@code PAGEOUT} until a shmem folio has moved to the swap cache, and
-     * {@code RECLAIM} from then on. For an anonymous folio it is {@code RECLAIM} from the start.
+     * A shmem folio is locked as {@code PAGEOUT} until it has moved to the swap cache, and then as {@code RECLAIM}. An
+     * anonymous folio is {@code RECLAIM} from the start.
      */
     static @Nullable Op nextStepOfSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);
@@ -72,7 +64,6 @@ final class SwapSteps {
         return chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
-    /** The next step by which a swapoff brings back the page at an address, or null. */
     static @Nullable Op nextStepOfUnuse(StepChooser chooser, Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return null;
@@ -90,10 +81,6 @@ final class SwapSteps {
         return chooser.firstPossible(m, shmemOffset == null ? new Unuse(mm, va) : new Shmem.Unuse(shmemOffset));
     }
 
-    /**
-     * The next step of a running swapoff, or null. The swapoff first empties each slot of its device, and then takes a
-     * step to finish.
-     */
     static @Nullable Op nextStepOfSwapoff(StepChooser chooser, Machine m) {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
@@ -108,10 +95,7 @@ final class SwapSteps {
         return chooser.firstPossible(m, finishSteps);
     }
 
-    /**
-     * The next step of {@code try_to_unuse} for a slot in use, or null. It reads the slot into the swap cache, gives
-     * the page to each shmem offset and PTE that refers to the slot, and then frees the slot.
-     */
+    /** The next step of {@code try_to_unuse} for a slot in use, or null. */
     private static @Nullable Op nextStepOfEmptyingSlot(StepChooser chooser, Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached == null) {

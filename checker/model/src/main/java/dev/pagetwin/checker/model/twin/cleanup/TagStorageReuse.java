@@ -16,22 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * Tests that unused tag storage can hold ordinary data again. This is the last part of the {@link Cleanup}, the steps
- * that end a test run.
- *
- * <p>With <em>dynamic tag storage</em>, the frames that store tags are grouped into blocks. A block holds either the
- * tags of other pages or ordinary data. The kernel under test may keep a block reserved for tags although no page uses
- * it, but must release the block when data needs it. So this class stores data in the blocks, and frees it again.
- */
+/** Stores data in unused tag storage. A kernel may keep an idle block reserved, but must release it for data. */
 final class TagStorageReuse {
-    /** The test run to which the steps are added. */
     private final LiveRun run;
 
-    /** Chooses which frames of a block get data. */
     private final KernelGoals goals;
 
-    /** Runs a system call or page fault to its end. */
     private final WholeCallRunner calls;
 
     private final PageDiscarder discarder;
@@ -43,11 +33,6 @@ final class TagStorageReuse {
         this.discarder = discarder;
     }
 
-    /**
-     * Stores data in the selected blocks, through temporary VMAs of the first process.
-     *
-     * @param isSelected gets the first frame of each block
-     */
     void storeDataInBlocks(Predicate<Pfn> isSelected) {
         if (!run.machine().managed()) {
             return;
@@ -77,7 +62,6 @@ final class TagStorageReuse {
                 .toList();
     }
 
-    /** The frames of a block that are to get data. */
     private List<Pfn> chooseFrames(StorageBlock block, int maxFrames) {
         List<Integer> indicesInBlock = goals.frameIndexesToFillWithData(block.frameCount());
         return indicesInBlock.stream()
@@ -90,7 +74,6 @@ final class TagStorageReuse {
 
     private List<StorageBlock> listBlocks() {
         List<StorageBlock> blocks = new ArrayList<>();
-        // The tag storage of a memory region is tagPages() frames from tagStart() on.
         for (Region region : run.machine().bounds().regions()) {
             for (int offset = 0; offset < region.tagPages(); offset += region.blockPages()) {
                 blocks.add(new StorageBlock(Pfn.of(region.tagStart() + offset), region.blockPages()));
@@ -100,11 +83,8 @@ final class TagStorageReuse {
     }
 
     /**
-     * Faults each frame in at its address, and then stores to each frame and frees it. The aim is to leave dirty cache
-     * lines in the block. The kernel must clean those lines before the block holds tags again.
-     *
-     * <p>Each store comes just before its frame is freed. An earlier store might leave no dirty line, because the
-     * kernel may clean the cache when it allocates or frees another frame.
+     * Leaves dirty cache lines in the block, which the kernel must clean before it holds tags again. Each store comes
+     * just before its frame is freed, because the kernel may clean the cache when it allocates or frees another.
      */
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();

@@ -11,12 +11,7 @@ import java.util.List;
 final class UnfinishedCleanup {
     private UnfinishedCleanup() {}
 
-    /**
-     * Throws if a task of the cleanup was not done, which is a bug in pagetwin. There are two excuses: the run has
-     * ended early, or the user has forbidden an operation that the cleanup wanted.
-     *
-     * @param task completes the message "the cleanup of a run cannot ..."
-     */
+    /** An undone task is a bug in pagetwin, unless the run has ended early or the user has forbidden an operation. */
     static void requireDone(LiveRun run, boolean isDone, String task) {
         if (!isDone && !run.isOver() && !run.wasRestricted()) {
             throw new IllegalStateException("the cleanup of a run cannot " + task + " after step "
@@ -26,7 +21,6 @@ final class UnfinishedCleanup {
         }
     }
 
-    /** Names the calls, pages and slots that a cleanup would still have to finish or free. */
     static List<String> listLeftOver(Machine m) {
         List<String> left = new ArrayList<>(Finishing.unfinished(m));
         left.addAll(Teardown.allocated(m));

@@ -20,17 +20,15 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
- * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
+ * The abstraction function: builds the specification's {@link Machine} that the implementation's state stands for.
  *
- * <p>Helper classes read most parts, and this class puts them together. Building a {@code Machine} is slow, so callers
- * first try {@link #matchesExactly}, which builds none.
+ * <p>That is slow, so callers first try {@link #matchesExactly}.
  *
- * <p>The methods take the specification's state as {@code spec}. They copy its <em>ghost state</em>, the record of what
- * user space has last stored, because the implementation has no such record.
+ * <p>The <em>ghost state</em>, the record of what user space has stored, is copied from {@code spec}, because the
+ * implementation has none.
  *
- * <p>Some differences between the two sides cannot be seen by any program. The helpers hide them, by reporting zero or
- * the value from {@code spec}. These <em>tolerances</em> concern:
+ * <p>Differences that no program can see are hidden, by reporting zero or the value from {@code spec}. These
+ * <em>tolerances</em> concern:
  *
  * <ul>
  *   <li>the data of free frames, and the tags of pages without {@code PG_mte_tagged} ({@code PageAbstraction});
@@ -71,11 +69,9 @@ public final class Abstraction {
         return buildMachine(spec, id -> frames.actualPage(id.index()));
     }
 
-    /** Builds the implementation's state, and takes the content of each frame from {@code pages}. */
     private Machine buildMachine(Machine spec, Function<Pfn, Page> pages) {
         // The swap slots in which the implementation differs. All other slots are taken from the specification.
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
-        // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
         Bounds sizes = spec.bounds();
         return new Machine(
                 sizes,
@@ -91,7 +87,6 @@ public final class Abstraction {
                 /* devices= */ IdMap.of(sizes.deviceIds(), id -> view.deviceState(id.index())));
     }
 
-    /** The page or swap slot at an offset of the implementation's shmem file; null for a hole. */
     private @Nullable FileEntry fileEntry(int offset) {
         int slot = view.fileSlot(offset);
         Pfn page = PageAbstraction.pfnOrNull(view.filePage(offset));
@@ -101,15 +96,10 @@ public final class Abstraction {
         return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
     }
 
-    /** The implementation's reference counts, and the tags that it has saved at swap-out and then leaked. */
     public Accounting accounting(Machine spec) {
         return counters.accounting(spec);
     }
 
-    /**
-     * Describes each set of saved tags that the implementation keeps although nothing needs it. The list also has
-     * each block of tag storage that it has failed to release.
-     */
     public List<String> leakedTags() {
         return counters.leakedTags();
     }
@@ -119,19 +109,12 @@ public final class Abstraction {
         return frames.specWithActualTags(spec);
     }
 
-    /**
-     * Reads what the tolerances hide: the tag memory of every frame, even an untagged one, and the data and saved tags
-     * of every swap slot, even an unused one. The result is a reused buffer, which is valid until the next call.
-     */
+    /** Reads what the tolerances hide. The result is a reused buffer, which is valid until the next call. */
     public HiddenState hiddenState() {
         return hiddenStateReader.read();
     }
 
-    /**
-     * Returns the specification's state with the extra dirty bits of the implementation. Where PTEs share a TLB
-     * entry, a write to one page can make the others dirty too. The specification must adopt these bits, since later
-     * steps read them.
-     */
+    /** The specification must adopt the dirty bits that have spread within a contpte block: later steps read them. */
     public Machine withSpreadDirtyBits(Machine spec) {
         return ContpteTolerance.withSpreadDirtyBits(view, bounds, spec);
     }
@@ -139,11 +122,8 @@ public final class Abstraction {
     // ---- the fast comparison, which builds no Machine
 
     /**
-     * Whether the two states agree, tested without building a {@code Machine}. This applies all tolerances except that
-     * for early or late tags. So if the result is false, the caller must compare {@link #machine} and
-     * {@link #accounting}.
-     *
-     * @param expectedCounts the counters that follow from the specification's state
+     * Builds no {@code Machine}, and does not tolerate early or late tags. So after false, the caller must compare
+     * {@link #machine} and {@link #accounting}.
      */
     public boolean matchesExactly(Machine spec, ReferenceCounts expectedCounts) {
         for (MmId id : spec.bounds().mmIds()) {
@@ -158,10 +138,7 @@ public final class Abstraction {
     }
 
     /**
-     * A cheaper comparison, only of the memory that is reserved on demand to hold tags. That memory is divided into
-     * blocks. This method compares which pages have a reservation, and how many pages use each block.
-     *
-     * <p>{@link #leakedTags} is checked too, because a misused block may look right again by the next full comparison.
+     * Compares only tag storage, and leaks, because a misused block may look right again by the next full comparison.
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
@@ -181,7 +158,6 @@ public final class Abstraction {
         return true;
     }
 
-    /** Compares the swap slots and the swap devices, and checks that no saved tags have leaked. */
     private boolean agreesOnSwap(Machine spec) {
         if (!swap.differingSlots(spec).isEmpty()) {
             return false;

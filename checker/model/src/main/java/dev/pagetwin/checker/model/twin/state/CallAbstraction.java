@@ -9,17 +9,10 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Translates the system call or page fault that a process is in the middle of into the specification's type {@link
- * Call}. This class is a part of the {@link Abstraction}, which translates the implementation's whole state.
- *
- * <p>The implementation's {@link Calls} has the same fields for all kinds of call, and each kind uses a few of them.
- * The specification has a record for each kind, whose javadoc explains the fields. This class only copies the values.
- */
+/** Translates the implementation's {@link Calls} into the specification's {@link Call}. */
 final class CallAbstraction {
     private CallAbstraction() {}
 
-    /** The call of the process with this number, or null if it is in no call. */
     static @Nullable Call callInProgress(KernelView view, int mm) {
         Calls calls = view.calls();
         Va va = Va.of(calls.va(mm));
@@ -38,12 +31,10 @@ final class CallAbstraction {
                         // A negative number stands for "no next address".
                         calls.mremapNext(mm) < 0 ? null : Va.of(calls.mremapNext(mm)),
                         calls.rollingBack(mm));
-            // A copy-on-write fault.
             case COPYING ->
                 new Call.Copying(va, Pfn.of(calls.cowSource(mm)), Pfn.of(calls.page(mm)), calls.isUnshareFault(mm));
             case COLLAPSING ->
                 new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
-            // A fault that reserves memory for a page's tags.
             case RESERVING ->
                 new Call.Reserving(
                         va,
@@ -51,7 +42,6 @@ final class CallAbstraction {
                         Pfn.of(calls.blockToReserve(mm)),
                         calls.failedAttempts(mm),
                         calls.allocating(mm));
-            // A ptrace call that writes a tag.
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
                 new Call.SwappingIn(
@@ -59,7 +49,6 @@ final class CallAbstraction {
                         SlotId.of(calls.slot(mm)),
                         PageAbstraction.pfnOrNull(calls.page(mm)),
                         calls.bypassedSwapCache(mm));
-            // A swap fault that has only the PTE left to set.
             case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };
     }

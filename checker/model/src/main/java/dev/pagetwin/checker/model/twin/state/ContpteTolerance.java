@@ -11,27 +11,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Hides two harmless differences between the implementation's PTEs and the specification's, for the {@link
- * Abstraction}. Both arise with <em>contpte</em>, where a block of neighbouring PTEs shares one TLB entry. Hardware
- * then records an access or a write for the whole block.
- *
- * <ul>
- *   <li>A PTE may be young although its own page was not accessed. Where that could have happened, the specification
- *       leaves the access flag unknown, and the PTE may be young or old.
- *   <li>A PTE may be dirty only because the process has written to another page of the same folio. The dirty bit has
- *       then <em>spread</em> to this PTE.
- * </ul>
- *
- * <p>{@code view} reads the implementation, and {@code spec} is the specification's state.
+ * Hides two harmless differences of contpte, where hardware records an access or a write for the whole block. A PTE may
+ * be young or old where the specification leaves its access flag unknown. It may be dirty only because the process has
+ * written to another page of the same folio: the bit has then spread.
  */
 final class ContpteTolerance {
     private ContpteTolerance() {}
 
-    /**
-     * Returns the implementation's PTE without these two differences.
-     *
-     * @param specified the specification's PTE at the same address
-     */
     static @Nullable Pte apply(KernelView view, MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
         if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
             Pte.Present adjusted = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
@@ -42,7 +28,6 @@ final class ContpteTolerance {
         return pte;
     }
 
-    /** Whether {@code actual} is {@code expected} with the dirty bit set. Ignores the access flag. */
     private static boolean isDirtyCopyOf(Pte.Present actual, Pte.Present expected) {
         return actual.withAge(expected.age()).equals(expected.withDirty(true));
     }

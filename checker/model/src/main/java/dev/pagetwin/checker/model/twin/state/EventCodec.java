@@ -10,15 +10,11 @@ import java.util.Set;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The format in which the {@link EventLog} stores hardware events, such as PTE writes and TLB flushes. The log is a
- * list of longs. Each event takes five of them: its type, and then four arguments. The parameter {@code at} is the
- * index of an event's first number.
- *
- * <p>Some events concern <em>tag storage</em>, the memory that holds tags. It is divided into blocks of frames. A block
- * is reserved to hold the tags of certain pages, and is released to hold ordinary data.
+ * The format of the {@link EventLog}: five longs for each event, its type and four arguments, from the index {@code at}
+ * on.
  */
 final class EventCodec {
-    /** The types of event, each with its arguments. Booleans are 0 or 1, and unused arguments are 0. */
+    /** Each type with its arguments. Booleans are 0 or 1, and unused arguments are 0. */
     enum EventType {
         /** A frame was allocated: PFN. */
         ALLOCATED,
@@ -47,10 +43,8 @@ final class EventCodec {
         FLUSHED_LOCALLY
     }
 
-    /** An event is its type and four arguments. */
     static final int EVENT_WORDS = 5;
 
-    /** An agent is something with a TLB: this CPU, the other CPU, or a device. */
     private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
 
     private static final Set<Agent> ALL_CPUS = Set.of(Agent.CPU, Agent.OTHER_CPU);
@@ -67,7 +61,6 @@ final class EventCodec {
         log.add(arg4);
     }
 
-    /** Decodes the event that begins at this index of the log. {@link EventType} lists its four arguments. */
     static HardwareEvent decode(LongArrayList log, int at, Bounds bounds) {
         int arg1 = (int) log.get(at + 1);
         int arg2 = (int) log.get(at + 2);
@@ -103,7 +96,6 @@ final class EventCodec {
         };
     }
 
-    /** A flush of a range of addresses from the TLBs of these agents. */
     private static HardwareEvent flush(int mm, int firstVa, int lastVa, Set<Agent> agents) {
         return new HardwareEvent.Flushed(MmId.of(mm), Va.of(firstVa), Va.of(lastVa), agents);
     }

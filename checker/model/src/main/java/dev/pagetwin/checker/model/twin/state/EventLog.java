@@ -13,20 +13,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The hardware events of one step, such as PTE writes, TLB flushes and tag writes. The superclass records them, and
- * this class reads them. After the step, they are checked against the <em>monitors</em>, the rules about such events.
- *
- * <p>For speed, an event is stored as a few numbers (see {@link EventCodec}). Only {@link #decode()} turns these into
- * {@link HardwareEvent} objects. Many steps log the same numbers. So an exhaustive search uses the numbers in a cache
- * key, to avoid decoding and checking the same log again.
- *
- * <p>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. The events of that
- * other CPU are kept in a list of their own.
- *
- * <p>A <em>contpte block</em> is a group of neighbouring PTEs that can share one TLB entry.
+ * Reads the hardware events of one step. For speed they are stored as numbers ({@link EventCodec}), which a search uses
+ * in a cache key, to avoid decoding and checking the same log again. Another CPU's events are kept apart.
  */
 public final class EventLog extends EventRecorder {
-    /** Reads the implementation's current PTEs, for the state of contpte blocks after the step. */
     private final PteAbstraction ptes;
 
     public EventLog(Bounds bounds, Geometry geometry, PteAbstraction ptes) {
@@ -43,7 +33,6 @@ public final class EventLog extends EventRecorder {
         return log.isEmpty();
     }
 
-    /** What the other CPU did during the step. */
     public List<HardwareEvent> raceEvents() {
         return raceEvents;
     }
@@ -55,10 +44,7 @@ public final class EventLog extends EventRecorder {
         return events;
     }
 
-    /**
-     * The events in order. They are followed by one more event for each contpte block in which a PTE was written. That
-     * event describes the block's present state, so that a monitor can check that the block is consistent.
-     */
+    /** Appends the present state of each written contpte block, so that a monitor can check that it is consistent. */
     public List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
         List<HardwareEvent> blockStates = new ArrayList<>();
@@ -85,14 +71,12 @@ public final class EventLog extends EventRecorder {
 
     /** The event in which hardware has set a PTE's young or dirty bit for the other CPU, or null if it has not. */
     public HardwareEvent.@Nullable Marked hardwareUpdate() {
-        // The other CPU makes only one access. If that is a load or store, the update is its only event.
+        // If the other CPU's one access is a load or store, the update is its only event.
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
-    /** A write to a PTE, with the PTE's earlier value. */
     record PteWrite(MmId mm, Va va, long oldValue) {}
 
-    /** The step's writes to PTEs, in their order. */
     public List<PteWrite> pteWrites() {
         List<PteWrite> writes = new ArrayList<>();
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
@@ -113,8 +97,7 @@ public final class EventLog extends EventRecorder {
         if (!ptes.usesContpte()) {
             return;
         }
-        // With contpte, decode() also reads the block around each written PTE. This loop avoids pteWrites(), which
-        // would allocate a list.
+        // decode() also reads the block around each written PTE. This avoids pteWrites(), which would allocate.
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             if (EventCodec.isPteWrite(log, at)) {
                 int mm = EventCodec.mmOfPteWrite(log, at);

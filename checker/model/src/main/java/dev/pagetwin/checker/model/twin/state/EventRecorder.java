@@ -16,18 +16,7 @@ import java.util.List;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Records the hardware events that the implementation reports during one step, such as PTE writes and TLB flushes. The
- * subclass {@link EventLog} reads them afterwards. A report goes to one of three places:
- *
- * <ul>
- *   <li>Most are appended to {@code log}, as a type and up to four numbers. {@link EventCodec} lists these.
- *   <li>Writes to the memory that holds tags, and cache cleaning, only update {@code dirtyLines}.
- *   <li>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. Its events go to
- *       {@code raceEvents}.
- * </ul>
- *
- * <p>The memory that holds tags is divided into <em>blocks</em> of frames. A block is either reserved for the tags of
- * other pages, or released for ordinary data. A parameter {@code block} is the block's first frame.
+ * Records the hardware events of one step, for {@link EventLog} to read. A {@code block} is named by its first frame.
  */
 public abstract class EventRecorder implements HardwareListener {
     // A step may have a fixed number of events, plus some for each page frame and PTE of the machine.
@@ -36,25 +25,18 @@ public abstract class EventRecorder implements HardwareListener {
 
     final Bounds bounds;
 
-    /** The step's events in their order, in the format of {@link EventCodec}. */
     final LongArrayList log = new LongArrayList();
 
-    /**
-     * What the other CPU did during the step. A search repeats a step with the other CPU's access at many different
-     * moments. Keeping these events out of {@code log} lets many of those repeats share a cache key.
-     */
+    /** The other CPU's events. Keeping them out of {@code log} lets many repeats of a raced step share a cache key. */
     final List<HardwareEvent> raceEvents = new ArrayList<>();
 
-    /** Which cache lines of the blocks are dirty. */
     private final DirtyLines dirtyLines;
 
     /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
     private final long maxEventsOfStep;
 
-    /** The number of events since {@link #clear} or {@link #load}. It must not exceed {@link #maxEventsOfStep}. */
     private long eventsOfStep;
 
-    /** Is told when a step begins and ends, and when hardware updates a PTE for another CPU. */
     public StepListener stepListener = StepListener.NONE;
 
     EventRecorder(Bounds bounds, Geometry geometry) {
@@ -64,7 +46,6 @@ public abstract class EventRecorder implements HardwareListener {
         this.maxEventsOfStep = BASE_EVENT_LIMIT + EVENTS_PER_PAGE_OR_PTE * pagesAndPtes;
     }
 
-    /** Forgets the events, before a new step. */
     public void clear() {
         log.clear();
         raceEvents.clear();
@@ -75,7 +56,6 @@ public abstract class EventRecorder implements HardwareListener {
         add(type, argument, 0, 0, 0);
     }
 
-    /** Appends an event to the log, or aborts the step if it has had too many. */
     private void add(EventType type, int arg1, int arg2, long arg3, long arg4) {
         eventsOfStep++;
         if (eventsOfStep > maxEventsOfStep) {
@@ -197,7 +177,7 @@ public abstract class EventRecorder implements HardwareListener {
 
     // ---- snapshots
 
-    /** Saves the dirty cache lines in a snapshot of the implementation. No other state here outlasts a step. */
+    /** Only the dirty cache lines outlast a step. */
     @Override
     public void save(Snapshot.Writer out) {
         dirtyLines.save(out);

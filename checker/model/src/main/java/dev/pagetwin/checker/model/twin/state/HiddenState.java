@@ -3,15 +3,10 @@ package dev.pagetwin.checker.model.twin.state;
 import java.util.Arrays;
 
 /**
- * A copy of the implementation's state that the comparison with the specification leaves out: the stale tags of frames,
- * dirty cache lines, and the raw content of swap slots. A slot's content is its data on the swap device, and the tags
- * that were saved at swap-out.
- *
- * <p>The values are indexed by frame and by slot. That lets an exhaustive search recognise two states that differ only
- * in how their frames or slots are numbered. {@link Abstraction#hiddenState} refills the same object at each call.
+ * The state that the comparison leaves out: stale tags, dirty cache lines, and the raw content of swap slots. It is
+ * indexed by frame and slot, so that a search can renumber it. {@link Abstraction#hiddenState} refills one object.
  */
 public final class HiddenState {
-    /** The number of tags in a page: one for each granule. */
     private final int granules;
 
     /** The tags of all frames, one frame after the other. */
@@ -22,10 +17,8 @@ public final class HiddenState {
 
     private final boolean[] slotHasSavedTags;
 
-    /** For each slot, the data on the swap device. */
     private final int[] data;
 
-    /** For each frame, the value of {@link #dirtyLines(int)}. */
     private final int[] dirtyLines;
 
     HiddenState(int frames, int slots, int granules) {
@@ -56,16 +49,11 @@ public final class HiddenState {
         return tags[frame * granules + granule];
     }
 
-    /**
-     * Two flags for dirty cache lines. Bit 1 says that the frame's tags are dirty in the cache. Bit 0 says that the
-     * frame begins a block of tag storage, and that ordinary data in that block is dirty. Both are 0 without dynamic
-     * tag storage.
-     */
+    /** Bit 1: the frame's tags are dirty in the cache. Bit 0: it begins a block whose data is dirty. */
     public int dirtyLines(int frame) {
         return dirtyLines[frame];
     }
 
-    /** Whether the swap slot has saved tags. */
     public boolean hasSavedTags(int slot) {
         return slotHasSavedTags[slot];
     }
@@ -80,7 +68,6 @@ public final class HiddenState {
         return data[slot];
     }
 
-    /** The number of swap slots with saved tags. */
     public int savedTagsCount() {
         int n = 0;
         for (boolean hasTags : slotHasSavedTags) {

@@ -5,10 +5,7 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
-/**
- * Reads the parts of the implementation's state that the {@link Abstraction} hides: the tag memory of every frame, even
- * an untagged one, and the data and saved tags of every swap slot, even an unused one.
- */
+/** Reads the {@code HiddenState}. */
 final class HiddenStateAbstraction {
     /** Stands for the process and the address in a query about a swap slot that concerns no particular PTE. */
     private static final int UNSPECIFIED = -1;
@@ -19,7 +16,6 @@ final class HiddenStateAbstraction {
     /** A scratch buffer for the tags of one page, with one tag in each byte. */
     private final byte[] tags;
 
-    /** The object that {@link #read} fills and returns each time. */
     private @MonotonicNonNull HiddenState lastHiddenState;
 
     HiddenStateAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
@@ -41,7 +37,6 @@ final class HiddenStateAbstraction {
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            // view.expectedTags() copies the tags that a swap-in would restore into "tags".
             boolean hasSavedTags = view.expectedTags(/* mm= */ UNSPECIFIED, /* va= */ UNSPECIFIED, slot, tags);
             hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
         }

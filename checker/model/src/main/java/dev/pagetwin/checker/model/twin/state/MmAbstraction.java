@@ -20,15 +20,10 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Translates the implementation's address spaces into the specification's type {@link Mm}, so that the two sides can be
- * compared. An {@code Mm} has the VMAs, PTEs and pins of a process, and its system call in progress. This class is a
- * part of the {@link Abstraction}, which translates the whole state.
- *
- * <p>The implementation names processes ({@code mm}) and virtual pages ({@code va}) by plain numbers. The methods that
- * read a pin, a VMA or a PTE return null if the address has none. {@code spec} is the specification's state.
+ * Translates the implementation's address spaces into {@link Mm}. A reader returns null for a missing pin, VMA or PTE.
  */
 final class MmAbstraction {
-    /** The kinds of migration entry. A PTE encodes the kind at index i as the swap type FIRST_RESERVED_TYPE + i. */
+    /** A PTE encodes the kind at index i as the swap type FIRST_RESERVED_TYPE + i. */
     private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
 
     private final KernelView view;
@@ -37,7 +32,7 @@ final class MmAbstraction {
         this.view = view;
     }
 
-    /** Whether both sides have the same address space. Compares address by address, to avoid building an {@link Mm}. */
+    /** Compares address by address, to avoid building an {@link Mm}. */
     boolean agreesOnMm(MmId id, Machine spec) {
         int mm = id.index();
         Mm specified = spec.mms().get(id);
@@ -73,23 +68,19 @@ final class MmAbstraction {
                         pmdMapping(mm, index, spec), specified.leaves().get(va));
     }
 
-    /** Builds the address space of a live process. */
     Mm addressSpace(MmId id, Machine spec) {
         int mm = id.index();
         Mm specified = spec.mms().get(id);
         List<Va> vas = spec.bounds().vaIds();
-        // IdMap.of() calls its function for each address, and leaves out those for which the function returns null.
         return new Mm(
                 IdMap.of(vas, va -> vma(mm, va.index())),
                 IdMap.of(vas, va -> pteWithTolerances(id, va, specified, spec)),
-                // The ghost state is the record of what user space has stored. Only the specification has it.
                 specified == null ? IdMap.empty(vas) : specified.ghost(),
                 CallAbstraction.callInProgress(view, mm),
                 IdMap.of(vas, va -> pin(mm, va.index())),
                 IdMap.of(vas, va -> pmdMapping(mm, va.index(), spec)));
     }
 
-    /** The implementation's PTE, without the harmless differences from the PTE in the specification's address space. */
     private @Nullable Pte pteWithTolerances(MmId id, Va va, @Nullable Mm specified, Machine spec) {
         Pte expected = specified == null ? null : specified.ptes().get(va);
         return ContpteTolerance.apply(view, id, pte(id.index(), va.index()), expected, spec);
@@ -100,7 +91,6 @@ final class MmAbstraction {
         return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.isPinnedPageInPlace(mm, va));
     }
 
-    /** The PMD mapping that begins at an address, or null. */
     private @Nullable Leaf pmdMapping(int mm, int va, Machine spec) {
         return view.beginsPmdMapping(mm, va) ? new Leaf(spec.bounds().order()) : null;
     }
@@ -129,11 +119,9 @@ final class MmAbstraction {
                     PteCodec.isTagged(pte),
                     PteCodec.isDirty(pte),
                     PteCodec.isYoung(pte) ? AccessFlag.YOUNG : AccessFlag.OLD,
-                    // Whether the PTE is inaccessible until memory is reserved for the page's tags.
                     PteCodec.isWaiting(pte));
         }
         if (PteCodec.isZero(pte)) {
-            // The PTE maps the shared zero page.
             return new Pte.Zero(PteCodec.prot(pte).readable(), PteCodec.isTagged(pte));
         }
         if (PteCodec.isMigration(pte)) {

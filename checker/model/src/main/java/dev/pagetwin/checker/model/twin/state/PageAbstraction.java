@@ -14,12 +14,7 @@ import dev.pagetwin.spec.state.Tags;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Translates the implementation's folios, and the data and tags of its pages, into the specification's types, so that
- * the two sides can be compared. This class is a part of the {@link Abstraction}, which translates the whole state.
- *
- * <p>{@code view} reads the implementation, and {@code spec} is the specification's state.
- */
+/** Translates the implementation's folios, data and tags into the specification's types. */
 final class PageAbstraction {
     private final KernelView view;
 
@@ -29,7 +24,6 @@ final class PageAbstraction {
     /** A scratch buffer for the tags of one page, with two tags in each byte. */
     private final byte[] packedTags;
 
-    /** Compares {@link #packedTags} with the specification's tags. */
     private final TagComparer tagComparer;
 
     PageAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
@@ -54,11 +48,9 @@ final class PageAbstraction {
         return !view.isFree(pfn) && view.head(pfn) == pfn;
     }
 
-    /** The implementation's folio with this head page. */
     private Folio folio(int pfn) {
         int slot = view.folioSlot(pfn);
         Pfn migrationTarget = pfnOrNull(view.migrationTo(pfn));
-        // During a migration, moved() says whether the target has already replaced this folio.
         Destination destination = migrationTarget == null
                 ? null
                 : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn));
@@ -74,8 +66,8 @@ final class PageAbstraction {
     }
 
     /**
-     * The content of a page, as far as a program could see it. The data of a free frame reads as 0, because the next
-     * owner overwrites it. The tags of a page without {@code PG_mte_tagged} read as 0, because no PTE exposes them.
+     * A free frame's data reads as 0, because the next owner overwrites it. So do the tags of a page without
+     * {@code PG_mte_tagged}, because no PTE exposes them.
      */
     Page actualPage(int pfn) {
         int data = view.isFree(pfn) ? 0 : view.data(pfn);
@@ -90,16 +82,15 @@ final class PageAbstraction {
     }
 
     /**
-     * Like {@link #actualPage}, but hides a harmless difference. After a read from swap, the implementation may restore
-     * a page's tags earlier or later than the specification, as long as no program can see the page. Such a page is
-     * returned with the specification's tags.
+     * Like {@link #actualPage}, but with the specification's tags where {@code TagRestoreTolerance} excuses the
+     * difference.
      */
     Page pageWithTolerances(Pfn id, Machine spec) {
         Page page = actualPage(id.index());
         return TagRestoreTolerance.excuses(view, id, page, spec) ? spec.page(id).withData(page.data()) : page;
     }
 
-    /** Whether all folios and pages equal those of the specification. Early or late tags count as a difference. */
+    /** Early or late tags count as a difference. */
     boolean agreesOnFrames(Machine spec) {
         for (Pfn id : spec.bounds().pfns()) {
             if (!agreesOnFrame(id, spec)) {
@@ -109,7 +100,6 @@ final class PageAbstraction {
         return true;
     }
 
-    /** Compares the page's content exactly, and its folio if it is a head page. */
     private boolean agreesOnFrame(Pfn id, Machine spec) {
         int pfn = id.index();
         if (!Objects.equals(folioAt(pfn), spec.folios().get(id))) {
@@ -132,10 +122,6 @@ final class PageAbstraction {
         return tagComparer.areEqual(pfn, specified.tags(), packedTags);
     }
 
-    /**
-     * Returns the specification's state, except that each allocated page has its tags and tag flags from the
-     * implementation.
-     */
     Machine specWithActualTags(Machine spec) {
         Machine updated = spec;
         for (Pfn head : spec.folios().keys()) {

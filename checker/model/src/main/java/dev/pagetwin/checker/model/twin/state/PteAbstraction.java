@@ -19,13 +19,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/**
- * Reads the implementation's raw PTEs, and decodes them as the MMU would. The {@link EventLog} needs this to describe
- * PTE writes, and reports print the raw values.
- *
- * <p>A contpte block is an aligned group of PTEs that arm64 can join into one TLB entry. Joining them is called
- * <em>folding</em>, and sets {@code PTE_CONT} in each PTE.
- */
+/** Reads the implementation's raw PTEs, and decodes them as the MMU would. */
 public final class PteAbstraction {
     private final KernelView view;
     private final Bounds bounds;
@@ -36,14 +30,12 @@ public final class PteAbstraction {
     }
 
     /**
-     * Decodes a raw PTE as the MMU would; null if it is invalid. An old PTE, whose young bit is clear, is decoded too.
-     * The TLB may still hold its translation from the time when it was young.
+     * Null if the PTE is invalid. An old PTE is decoded too, since the TLB may still hold it from when it was young.
      */
     public static HardwareEvent.@Nullable Translation translation(Bounds bounds, long pte) {
         return PteCodec.isValid(pte) ? validTranslation(bounds, pte) : null;
     }
 
-    /** Decodes a raw PTE that is known to be valid. */
     static HardwareEvent.Translation validTranslation(Bounds bounds, long pte) {
         // The two differ for a writable PTE that is still clean.
         boolean softwareAllowsWrites = PteCodec.prot(pte) == Prot.RW;
@@ -63,12 +55,11 @@ public final class PteAbstraction {
         return new Pfn(bounds.pages());
     }
 
-    /** The PTE as hardware sees it. */
     long rawPte(MmId mm, Va va) {
         return view.rawPte(mm.index(), va.index());
     }
 
-    /** The raw values of all non-empty PTEs. A key names a process and a virtual page, as in {@code "A v0"}. */
+    /** The non-empty PTEs, by keys such as {@code "A v0"}. */
     public Map<String, Long> rawPtesByAddress(Machine spec) {
         Map<String, Long> rawPtes = new LinkedHashMap<>();
         for (MmId mm : spec.bounds().mmIds()) {
@@ -82,12 +73,10 @@ public final class PteAbstraction {
         return rawPtes;
     }
 
-    /** Whether the implementation forms contpte blocks at all. */
     boolean usesContpte() {
         return view.usesContpte();
     }
 
-    /** Whether the PTE has {@code PTE_CONT}. */
     public boolean isFolded(MmId mm, Va va) {
         return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
     }
@@ -125,10 +114,7 @@ public final class PteAbstraction {
                 written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
     }
 
-    /**
-     * Appends to a cache key all values that {@link #blockAround} would read for a write to the PTE at {@code
-     * writtenVa}. If two keys are equal, so are the two blocks, and the caller needs to check only one of them.
-     */
+    /** Appends all values that {@link #blockAround} would read, so that equal keys mean equal blocks. */
     void appendBlock(int mm, int writtenVa, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);
         if (!view.alive(mm)) {

@@ -20,15 +20,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Computes the reference counts that a kernel should have in a given state: the refcount and mapcount of each page, the
- * swap count of each slot, and the user count of each tag storage block. {@link #recomputeFor(Machine)} fills the
- * arrays, and the other methods read them.
- *
- * <p>Only a machine with <em>dynamic tag storage</em> has tag storage blocks. Such a block is a group of frames that is
- * reserved on demand to hold the tags of other pages. Those pages are its users. A block is named by its first frame.
- *
- * <p>{@link Accounting#of} defines the same counts, but walks the state once for each counter. This class needs one
- * pass for all. {@code FastComparisonTest} checks that the two agree.
+ * The refcounts, mapcounts, swap counts and block users that a state should have. {@link Accounting#of} defines them,
+ * but walks the state once for each. This needs one pass, and {@code FastComparisonTest} checks that the two agree.
  */
 public final class ReferenceCounts {
     private static final int NO_BLOCK = -1;
@@ -37,7 +30,6 @@ public final class ReferenceCounts {
     private final List<SlotId> slots;
     private final Va[] vas;
 
-    /** For each frame, the head frame of its folio. */
     private final int[] heads;
 
     /** The refcount of each folio, stored at its head frame. */
@@ -52,10 +44,8 @@ public final class ReferenceCounts {
     /** The user count of each block, stored at its first frame. */
     private final int[] storageUsers;
 
-    /** The frames at which a block begins. */
     private final BitSet blockStarts = new BitSet();
 
-    /** The frames to search for the start of a block: all of them, or none without dynamic tag storage. */
     private final List<Pfn> possibleBlockStarts;
 
     public ReferenceCounts(Bounds bounds) {
@@ -96,7 +86,6 @@ public final class ReferenceCounts {
         return storageUsers[block];
     }
 
-    /** Whether the frame is the first of a tag storage block. */
     boolean beginsBlock(Pfn frame) {
         return blockStarts.get(frame.index());
     }
@@ -116,7 +105,6 @@ public final class ReferenceCounts {
                 /* leakedTags= */ List.of());
     }
 
-    /** Recomputes all counts for a state. */
     public void recomputeFor(Machine m) {
         Arrays.fill(refcounts, 0);
         Arrays.fill(mapcounts, 0);
@@ -125,7 +113,6 @@ public final class ReferenceCounts {
         for (int i = 0; i < heads.length; i++) {
             // countFolio() corrects this for the tail pages of large folios.
             heads[i] = i;
-            // reserved() says whether the page currently uses its block.
             if (storageBlockOfFrame[i] != NO_BLOCK && m.page(Pfn.of(i)).reserved()) {
                 storageUsers[storageBlockOfFrame[i]]++;
             }
@@ -146,7 +133,6 @@ public final class ReferenceCounts {
         }
     }
 
-    /** Counts an entry of the shmem file. */
     private void countFileEntry(FileEntry entry) {
         switch (entry) {
             case FileEntry.Resident(Pfn page) -> addToRefcount(page, 1);
@@ -169,8 +155,7 @@ public final class ReferenceCounts {
             }
             Leaf pmdMapping = mm.leaves().get(va);
             if (pmdMapping != null && pte instanceof Pte.Present present) {
-                // A PMD mapping holds only one reference. But the model also gives it a PTE for each page, and the code
-                // above counts a reference for each PTE. Subtract the surplus.
+                // A PMD mapping holds only one reference, but the code above has counted one for each of its PTEs.
                 addToRefcount(present.page(), -(pmdMapping.pages() - 1));
             }
         }
@@ -184,7 +169,6 @@ public final class ReferenceCounts {
         }
     }
 
-    /** Adds to the refcount of the folio that contains the page. */
     private void addToRefcount(Pfn page, int references) {
         refcounts[heads[page.index()]] += references;
     }

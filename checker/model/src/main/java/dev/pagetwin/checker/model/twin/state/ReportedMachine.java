@@ -27,7 +27,6 @@ public record ReportedMachine(
         IdMap<SlotId, Slot> slots,
         IdMap<SwapDeviceId, SwapDeviceState> devices) {
 
-    /** A swap slot, with its data and its saved tags. */
     public record Slot(SlotState state, Page content) {}
 
     public static ReportedMachine of(Machine m) {

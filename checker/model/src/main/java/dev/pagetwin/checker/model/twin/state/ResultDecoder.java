@@ -7,17 +7,12 @@ import java.util.Arrays;
 
 /** Translates the number that a step of the implementation returns into the specification's {@link Result}. */
 public final class ResultDecoder {
-    /** One shared result for each {@link Rejection}, by ordinal. */
     private static final Result.Rejected[] REJECTED =
             Arrays.stream(Rejection.values()).map(Result.Rejected::new).toArray(Result.Rejected[]::new);
 
     private ResultDecoder() {}
 
-    /**
-     * Decodes the implementation's return code.
-     *
-     * @throws IllegalArgumentException if the number is not a valid {@link ResultCode}
-     */
+    /** @throws IllegalArgumentException if the number is not a valid {@link ResultCode} */
     public static Result decode(long resultCode) {
         if (ResultCode.isRejected(resultCode)) {
             return REJECTED[ResultCode.rejection(resultCode).ordinal()];
@@ -34,7 +29,6 @@ public final class ResultDecoder {
         return Result.OK;
     }
 
-    /** Whether the return code is this rejection. */
     public static boolean isRejected(long resultCode, Rejection reason) {
         return ResultCode.isRejected(resultCode) && ResultCode.rejection(resultCode) == reason;
     }

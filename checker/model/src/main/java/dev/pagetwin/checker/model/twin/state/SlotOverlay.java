@@ -8,18 +8,11 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.TagStore;
 import java.util.Map;
 
-/**
- * Builds the implementation's swap slots in the specification's types, for the {@link Abstraction}. Starts from the
- * specification's state {@code spec}, and replaces the slots that {@link SwapAbstraction} has found to be {@code
- * differing}.
- *
- * <p>A {@code ReportedMachine.Slot} holds both the data of a slot and the tags that were saved at swap-out. The
- * specification keeps them apart: the data in a {@link Slot}, and the tags in the {@link TagStore}.
- */
+/** Builds the implementation's slots and saved tags from the specification's, by replacing those that differ. */
 final class SlotOverlay {
     private SlotOverlay() {}
 
-    /** The implementation's swap slots. If no slot differs, returns the specification's own object. */
+    /** If no slot differs, returns the specification's own object. */
     static IdMap<SlotId, Slot> slots(Bounds bounds, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         if (differing.isEmpty()) {
             return spec.slots();
@@ -32,7 +25,7 @@ final class SlotOverlay {
         });
     }
 
-    /** The implementation's saved tags. If no slot differs, returns the specification's own object. */
+    /** If no slot differs, returns the specification's own object. */
     static TagStore tagStore(Bounds bounds, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         if (differing.isEmpty()) {
             return spec.tagStore();

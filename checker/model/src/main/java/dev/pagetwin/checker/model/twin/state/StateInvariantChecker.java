@@ -11,35 +11,27 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Evaluates the specification's invariants that look at a single state, for the {@code Oracle}. Many steps change
- * nothing, so the answer for the last state is cached.
- *
- * <p>An invariant has the form "if precondition, then claim". For coverage reports, this class counts how often each
- * precondition is met. Each such time is a <em>hit</em>.
- */
+/** Evaluates the state invariants for the {@code Oracle}. Many steps change nothing, so the last answer is cached. */
 public final class StateInvariantChecker {
     /** The positions of the state invariants in {@link Invariants#ALL}, which also has invariants about steps. */
     private static final int[] INDICES = IntStream.range(0, Invariants.ALL.size())
             .filter(i -> !Invariants.ALL.get(i).isAboutSteps())
             .toArray();
 
-    /** The code of each invariant in {@link #INDICES}. Cast only once, since a cast takes as long as a typical rule. */
+    /** Cast only once, since a cast takes as long as a typical rule. */
     private static final Invariant.StateRule[] RULES = IntStream.of(INDICES)
             .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StateRule[]::new);
 
-    /** The hits so far, by position in {@link Invariants#ALL}. */
     private final long[] hits = new long[Invariants.ALL.size()];
 
-    /** The last state checked. This field and the next three are the cache. */
+    /** This field and the next three are the cache. */
     private @Nullable Machine lastState;
 
     private @Nullable Accounting lastAccounting;
     private List<String> lastBroken = List.of();
     private final long[] lastHits = new long[Invariants.ALL.size()];
 
-    /** The names of the invariants that a state with these reference counts violates. */
     public List<String> broken(Machine m, Accounting accounting) {
         if (m == lastState && Objects.equals(accounting, lastAccounting)) {
             // Count the hits as if the rules had run again.

@@ -15,11 +15,7 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the swap slots in which the implementation differs from the specification's state {@code spec}. Usually there
- * are none. This class is a part of the {@link Abstraction}, which translates the implementation's whole state.
- *
- * <p>A slot has a state, such as free or in use, and a content. The content is the {@link Page} that a swap-in would
- * give: the data on disk, and the tags that were saved at swap-out.
+ * Finds the swap slots whose state, data or saved tags differ from the specification's.
  *
  * <p>Content that no swap-in would read is not compared:
  *
@@ -45,10 +41,8 @@ final class SwapAbstraction {
     }
 
     /**
-     * The implementation's slots that differ from the specification's in state, data or saved tags.
-     *
-     * <p>An implementation may key its saved tags by slot, by address or by file offset. So two swap entries for the
-     * same slot may give different tags, and each entry is checked separately. A slot keeps the first difference found.
+     * A design may key its saved tags by slot, address or file offset, so each swap entry is checked separately. A slot
+     * keeps the first difference found.
      */
     Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
@@ -58,7 +52,6 @@ final class SwapAbstraction {
         return differing;
     }
 
-    /** Compares the content of the slots that swap PTEs refer to. */
     private void compareSlotsOfSwapPtes(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (int mm = 0; mm < bounds.mms(); mm++) {
             if (!view.alive(mm)) {
@@ -83,7 +76,6 @@ final class SwapAbstraction {
         return view.expectedTags(mm, va, slot, tagBuffer) ? tagBuffer : null;
     }
 
-    /** Compares the content of the slots that the shmem file refers to. */
     private void compareSlotsOfShmem(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (int offset = 0; offset < bounds.offsets(); offset++) {
             int slot = view.fileSlot(offset);
@@ -98,7 +90,7 @@ final class SwapAbstraction {
         return view.expectedFileTags(offset, slot, tagBuffer) ? tagBuffer : null;
     }
 
-    /** Compares the state of every slot. A slot that the implementation does not use counts as having no content. */
+    /** A slot that the implementation does not use counts as having no content. */
     private void compareSlotStates(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
@@ -122,7 +114,6 @@ final class SwapAbstraction {
         return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
     }
 
-    /** Adds the slot to {@code differing} if a swap-in that restores {@code savedTags} would give wrong content. */
     private void compareContent(
             SlotId slot, byte @Nullable [] savedTags, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         Page specified = specifiedContent(spec, slot);
@@ -132,10 +123,7 @@ final class SwapAbstraction {
         }
     }
 
-    /**
-     * The slot's content in the implementation. This starts from the specified content, and replaces the data and the
-     * tags. Tags that do not matter stay as specified, and so never show as a difference.
-     */
+    /** Tags that do not matter stay as specified, and so never show as a difference. */
     private Page actualContent(SlotId slot, byte @Nullable [] savedTags, Page specified) {
         int pageInSwapCache = view.cachedAt(slot.index());
         boolean isInSwapCache = pageInSwapCache >= 0;

@@ -5,11 +5,7 @@ import dev.pagetwin.spec.state.Tags;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Compares the packed tags of an implementation's page frame with the specification's tags. Unpacking the tags of a
- * real page costs more than a step, and most steps change neither side. So the last pair that was found equal is
- * remembered for each frame.
- */
+/** Unpacking the tags of a real page costs more than a step, so this remembers each frame's last equal pair. */
 final class TagComparer {
     private final byte[] unpacked;
 

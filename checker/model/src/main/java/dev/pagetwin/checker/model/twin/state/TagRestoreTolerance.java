@@ -9,17 +9,12 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.Objects;
 
 /**
- * Decides whether a page's tags differ from the specification's only because of timing. After a page was read from
- * swap, the implementation may restore its tags earlier or later than the specification. That is harmless as long as no
- * program can see the page. The page must have its tags when the fault sets its PTE.
- *
- * <p>Throughout, {@code page} is the implementation's content of the frame {@code id}, and {@code spec} is the
- * specification's state.
+ * After a read from swap, the implementation may restore a page's tags earlier or later than the specification. That is
+ * harmless as long as no program can see the page. It must have its tags when the fault sets its PTE.
  */
 final class TagRestoreTolerance {
     private TagRestoreTolerance() {}
 
-    /** Whether the page has its tags early, or will get them late, in a harmless way. */
     static boolean excuses(KernelView view, Pfn id, Page page, Machine spec) {
         Page specified = spec.page(id);
         if (page.tagged() && !specified.tagged()) {
@@ -30,7 +25,6 @@ final class TagRestoreTolerance {
         return !page.tagged() && specified.tagged() && spec.installs(id);
     }
 
-    /** Whether an unmapped page may have tags that the specification has not restored yet. */
     private static boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
@@ -40,10 +34,7 @@ final class TagRestoreTolerance {
         return page.tags().equals(spec.tagStore().saved().get(slot));
     }
 
-    /**
-     * Whether a swap fault still holds this page, which has left the swap cache. The fault will drop the page without
-     * mapping it, so its tags do not matter. A fault that bypasses the swap cache does not count: it will map its page.
-     */
+    /** A fault drops a page that has left the swap cache, so its tags do not matter, unless it bypasses the cache. */
     private static boolean willBeDroppedByFault(Pfn id, Machine spec) {
         return spec.mms()
                 .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
@@ -52,9 +43,7 @@ final class TagRestoreTolerance {
     }
 
     /**
-     * Returns the page that holds this page's entry in the swap cache, if there is an entry. That is the page itself,
-     * except during a migration. The source of a migration holds the entry until the migration is committed
-     * ({@code folio_migrate_mapping}). From then on, the destination holds it.
+     * A migration's source holds the swap cache entry until {@code folio_migrate_mapping}, and then its destination.
      */
     private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {

@@ -20,23 +20,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Identifies a <em>call</em> for {@link StepGroups}. A call is a piece of work that takes several steps. There are
- * three kinds:
- *
- * <ul>
- *   <li>a system call or page fault, which is identified by its process;
- *   <li>the reclaim or migration of a folio, while the folio is locked or under writeback, identified by the folio;
- *   <li>the swapoff.
- * </ul>
- *
- * <p>That is enough, because a process or a folio has at most one call at a time.
- */
+/** Identifies a call, for {@link StepGroups}, by its process or its folio, each of which has at most one at a time. */
 sealed interface CallKey {
-    /** Whether this call has begun, and has not ended yet. */
     boolean isInProgress(Machine m);
 
-    /** The system call or page fault of a process. */
     record OfProcess(MmId mm) implements CallKey {
         @Override
         public boolean isInProgress(Machine m) {
@@ -46,14 +33,10 @@ sealed interface CallKey {
 
     /** The reclaim or migration of the folio with this head page. */
     record OnFolio(Pfn head) implements CallKey {
-        /**
-         * The kernel paths whose steps work on a folio that an earlier step has locked. The path of an operation is
-         * its name up to the dot, such as {@code reclaim} in {@code reclaim.unmap}.
-         */
+        /** The paths whose steps work on a folio that an earlier step has locked. */
         private static final Set<String> PATHS =
                 Set.of("reclaim", "pageout", "migrate", "migrate-alloc", "soft-offline");
 
-        /** Single operations of other paths that also work on such a folio. */
         private static final Set<Class<? extends Op>> OTHER_OPERATIONS =
                 Set.of(LazyFree.Discard.class, Batch.Discard.class, Pmd.Unmap.class, Pmd.Remap.class);
 
@@ -64,7 +47,6 @@ sealed interface CallKey {
         }
     }
 
-    /** The swapoff. */
     record OfSwapoff() implements CallKey {
         @Override
         public boolean isInProgress(Machine m) {
@@ -84,10 +66,7 @@ sealed interface CallKey {
         return worksOnLockedFolio(kind) ? ofFolioIn(op, m) : null;
     }
 
-    /**
-     * Whether this is a later step of a system call or page fault, such as the copy of one PTE in a fork. Only such a
-     * step can be rejected because its process has no call in progress.
-     */
+    /** Only a later step of a call can be rejected because its process has no call in progress. */
     private static boolean needsCallInProgress(OpKind kind) {
         return kind.rejections().contains(Rejection.NO_SUCH_CALL);
     }
@@ -103,7 +82,6 @@ sealed interface CallKey {
         return OnFolio.PATHS.contains(kind.codePath()) || OnFolio.OTHER_OPERATIONS.contains(kind.type());
     }
 
-    /** The key of the folio that a step works on, or null if there is no such folio. */
     private static @Nullable CallKey ofFolioIn(Op op, Machine m) {
         Pfn page = pageOf(op, m);
         if (page == null || m.free(page)) {
@@ -112,12 +90,10 @@ sealed interface CallKey {
         return new OnFolio(m.head(page));
     }
 
-    /** The key of the process that a step names, or null if it names none. */
     static @Nullable CallKey ofProcessIn(Op op) {
         return argument(op, "mm") instanceof MmId mm ? new OfProcess(mm) : null;
     }
 
-    /** The page that a step works on: the page at its address, or else its argument {@code page}. May be null. */
     private static @Nullable Pfn pageOf(Op op, Machine m) {
         if (argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {
             return m.alive(mm) ? m.mm(mm).page(va) : null;
@@ -125,7 +101,6 @@ sealed interface CallKey {
         return argument(op, "page") instanceof Pfn page ? page : null;
     }
 
-    /** The value of the operation's argument with this name, or null if it has none. */
     private static @Nullable Object argument(Op op, String name) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.name().equals(name)) {

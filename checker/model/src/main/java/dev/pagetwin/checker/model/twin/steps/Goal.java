@@ -7,13 +7,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A task that takes several steps, such as swapping a page out. A run asks for the next step again and again, and may
- * take other steps in between. The goals that {@link #then} and {@link #firstSteps} return keep state, and so can be
- * used only once.
+ * A task of several steps, such as a swap-out. A run may take other steps in between. The goals of {@link #then} and
+ * {@link #firstSteps} keep state, and so can be used only once.
  */
 @FunctionalInterface
 public interface Goal {
-    /** The goal that needs no step. */
     Goal REACHED = _ -> null;
 
     /** An enabled step towards the goal; null if it is reached, or cannot be reached from this state. */
@@ -30,12 +28,10 @@ public interface Goal {
         };
     }
 
-    /** Only the first step of this goal. */
     default Goal once() {
         return firstSteps(1);
     }
 
-    /** At most so many steps of this goal. */
     default Goal firstSteps(int steps) {
         AtomicInteger asked = new AtomicInteger();
         return m -> asked.incrementAndGet() > steps ? null : next(m);

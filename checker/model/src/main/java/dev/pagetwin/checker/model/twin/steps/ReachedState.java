@@ -9,10 +9,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A state that the {@code LivenessCheck} has reached in its search for a way to finish all work in progress. Remembers
- * the steps that have led here, and which steps the search has already tried from here.
- *
- * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
+ * A state that the {@code LivenessCheck} has reached, with the steps that led here and those already tried from here.
  */
 public final class ReachedState<S extends Object> {
     private final S state;
@@ -24,7 +21,6 @@ public final class ReachedState<S extends Object> {
 
     private final @Nullable Op stepFromParent;
 
-    /** The position of {@link #advanceToNextUntriedStep} in its list. */
     private int nextStepIndex;
 
     private ReachedState(S state, Machine machine, @Nullable ReachedState<S> parent, @Nullable Op stepFromParent) {
@@ -35,22 +31,18 @@ public final class ReachedState<S extends Object> {
         this.stepFromParent = stepFromParent;
     }
 
-    /** The state in which the check starts. {@code machine} is the same state in the specification's form. */
     public static <S extends Object> ReachedState<S> start(S state, Machine machine) {
         return new ReachedState<>(state, machine, /* parent= */ null, /* stepFromParent= */ null);
     }
 
-    /** The state to which a step from this state has led. */
     public ReachedState<S> followedBy(Op step, S stateAfter, Machine machineAfter) {
         return new ReachedState<>(stateAfter, machineAfter, this, step);
     }
 
-    /** The state itself. */
     public S state() {
         return state;
     }
 
-    /** The same state in the specification's form. */
     public Machine machine() {
         return machine;
     }
@@ -65,13 +57,12 @@ public final class ReachedState<S extends Object> {
         return workLeft > 0;
     }
 
-    /** Whether the specification accepts one of the {@link Finishing} steps here, and the step may finish some work. */
     public boolean isWorthTrying(Op finishingStep) {
         // Some steps finish work only in certain states. For example, readahead counts only during a swapoff.
         return finishingStep.guard(machine) == null && Finishing.mayFinishIn(finishingStep, machine);
     }
 
-    /** Returns the next step of the list that {@link #isWorthTrying}, or null. Each call must pass the same list. */
+    /** Each call must pass the same list. Null if no step is left. */
     public @Nullable Op advanceToNextUntriedStep(List<Op> finishingSteps) {
         while (nextStepIndex < finishingSteps.size()) {
             Op step = finishingSteps.get(nextStepIndex++);
@@ -82,7 +73,6 @@ public final class ReachedState<S extends Object> {
         return null;
     }
 
-    /** The steps from the start of the check to this state. */
     public List<Op> stepsFromStart() {
         Deque<Op> steps = new ArrayDeque<>();
         for (ReachedState<S> reached = this; reached != null; reached = reached.parent) {

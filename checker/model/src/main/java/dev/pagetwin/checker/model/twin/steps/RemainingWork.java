@@ -15,19 +15,12 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Estimates how much work is left in a state of the model. {@code LivenessCheck} needs that to check two things:
- *
- * <ul>
- *   <li>All system calls and page faults in progress (<em>calls</em>) can finish. {@link #stepsUntilIdle} guides the
- *       search for the steps that finish them. A poor estimate slows that search, which may then reach its limit.
- *   <li>All memory is freed by <em>teardown</em>, in which all processes but one exit, and the last unmaps its memory.
- *       Each step of teardown must lower {@link #distanceToEndOfTeardown}.
- * </ul>
- *
- * <p>Neither measure is ever negative. Neither depends on how the processes, pages and slots are numbered.
+ * Estimates the work left in a state. A poor {@link #stepsUntilIdle} only slows the search of {@code LivenessCheck},
+ * but each step of teardown must lower {@link #distanceToEndOfTeardown}. Neither is ever negative, or depends on the
+ * numbering.
  */
 public final class RemainingWork {
-    // Allowances for the end of a call. They keep its estimate positive when nothing else is left to do.
+    // These keep a call's estimate positive when nothing else is left to do.
     private static final int LAST_STEP = 1;
     private static final int LAST_TWO_STEPS = 2;
 
@@ -38,8 +31,7 @@ public final class RemainingWork {
     private RemainingWork() {}
 
     /**
-     * A measure that is lower the closer teardown is to its end. Giving up a resource always lowers it, even if that
-     * begins a long call. Likewise, a step of that call lowers it even if it leaves a swap slot to be freed.
+     * Giving up a resource lowers it even if that begins a long call, and so does a step that leaves a slot to free.
      */
     public static long distanceToEndOfTeardown(Machine m) {
         return resourcesOfUserSpace(m) * WEIGHT_OF_RESOURCE
@@ -47,7 +39,6 @@ public final class RemainingWork {
                 + stepsToFreeSlots(m);
     }
 
-    /** Counts the shmem pages, and the processes that have not begun to exit, with their VMAs and pins. */
     private static long resourcesOfUserSpace(Machine m) {
         long resources = m.file().entries().size();
         for (int id = 0; id < m.bounds().mms(); id++) {
@@ -60,8 +51,7 @@ public final class RemainingWork {
     }
 
     /**
-     * Roughly the number of steps until the machine is idle: no call, folio lock, writeback or swapoff is in progress.
-     * The lock of a soft-offlined page does not count. The result is 0 if and only if the machine is idle.
+     * 0 if and only if no call, folio lock, writeback or swapoff is in progress. A soft-offlined page does not count.
      */
     public static int stepsUntilIdle(Machine m) {
         int steps = 0;
@@ -90,12 +80,7 @@ public final class RemainingWork {
         return m.entries(kind, _ -> true);
     }
 
-    /**
-     * Roughly the number of steps that a process's call still needs; 0 without a call. The result need not be exact.
-     * It must be positive, and should fall as the call goes on.
-     *
-     * @param vas the number of virtual pages in an address space
-     */
+    /** Need not be exact, but must be positive during a call, and should fall as it goes on. */
     private static int stepsToFinishCall(Mm mm, int vas) {
         Call call = mm.call();
         return switch (call) {
@@ -130,7 +115,6 @@ public final class RemainingWork {
         return mm.ptes().size() + LAST_STEP;
     }
 
-    /** The number of virtual pages from {@code va} to the end of the address space. */
     private static int pagesFrom(Va va, int vas) {
         return vas - va.index();
     }

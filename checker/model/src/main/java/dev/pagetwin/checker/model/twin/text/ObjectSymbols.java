@@ -58,10 +58,7 @@ public final class ObjectSymbols {
         }
     }
 
-    /**
-     * The symbols in a text, in their order. Only for text that pagetwin has no data for, such as the columns of a
-     * counterexample file, and the messages of the code under test.
-     */
+    /** Only for text that pagetwin has no data for, such as a counterexample's columns and a design's messages. */
     public static Set<String> in(String text) {
         Set<String> symbols = new LinkedHashSet<>();
         SYMBOL.matcher(text).results().forEach(match -> symbols.add(match.group()));

@@ -30,8 +30,7 @@ public final class RunLengths {
     }
 
     /**
-     * The run-length encoding of a row, such as {@code 0*255 a}. If the row has too many runs to show, the text ends
-     * with a hash of all values, so that unequal rows look different.
+     * A row such as {@code 0*255 a}. Too many runs end with a hash of all values, so that unequal rows look different.
      */
     public static String encode(int length, IntFunction<Object> values) {
         StringJoiner text = new StringJoiner(" ");

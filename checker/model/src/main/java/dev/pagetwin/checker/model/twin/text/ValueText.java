@@ -18,10 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Formats the values of the specification's state as short text, for diffs, counterexample files and tables. The result
- * of a step can also be parsed back from its text.
- */
+/** Formats the values of the specification's state as short text. */
 public final class ValueText {
     /** The names of boolean record components that are rarely true. */
     private static final Set<String> PRINTED_ONLY_IF_TRUE = Set.of(
@@ -38,7 +35,6 @@ public final class ValueText {
 
     private ValueText() {}
 
-    /** The value as one short line. */
     public static String text(@Nullable Object value) {
         return switch (value) {
             case null -> "none";
@@ -55,10 +51,7 @@ public final class ValueText {
         };
     }
 
-    /**
-     * Parses the result of a step, such as {@code ok} or {@code failed EAGAIN}. Returns null if the text is no result.
-     * It works by listing the possible results, and picking the result that prints as this text.
-     */
+    /** Parses a result such as {@code ok} or {@code failed EAGAIN}. Null if the text is none. */
     public static @Nullable Result parseResult(String text) {
         List<Result> candidates = new ArrayList<>(List.of(Result.OK));
         Stream.of(Errno.values()).map(Result.Failed::new).forEach(candidates::add);
@@ -89,10 +82,6 @@ public final class ValueText {
         return text.toString();
     }
 
-    /**
-     * Whether a component has its usual value, and so is not printed. The usual values are a null file offset, the
-     * access flag of a young PTE, and false for a flag in {@link #PRINTED_ONLY_IF_TRUE}.
-     */
     private static boolean isDefault(RecordComponent component, @Nullable Object value) {
         if (value == null) {
             return component.getType() == Offset.class;

@@ -18,12 +18,11 @@ public final class KeyHash {
         return of(hi + lo * SECOND_MULTIPLIER);
     }
 
-    /** The hash of the key of {@code keyWords} words at this offset. */
     public static long ofKeyAt(long[] keys, int offset, int keyWords) {
         return keyWords == 1 ? of(keys[offset]) : of(keys[offset], keys[offset + 1]);
     }
 
-    /** The partition of a hash. Shifts twice, because a shift by 64 is a no-op in Java. */
+    /** Shifts twice, because a shift by 64 is a no-op in Java. */
     public static int partitionOf(long hash, int partitionBits) {
         return (int) ((hash >>> 1) >>> (63 - partitionBits));
     }

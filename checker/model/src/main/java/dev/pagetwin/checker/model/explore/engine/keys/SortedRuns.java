@@ -1,15 +1,9 @@
 package dev.pagetwin.checker.model.explore.engine.keys;
 
-/**
- * Stores the states that a breadth-first search has visited, in as little memory as possible. A state is stored as its
- * key, which is {@code keyWords} longs (1 or 2). A hash table would need spare room, so the keys are kept in
- * <em>runs</em>: plain arrays of keys, sorted by {@link #compare}. Each level (depth) of the search adds one run, which
- * {@link ArrivedKeys} produces.
- */
+/** Stores the visited keys in sorted plain arrays, called runs, because a hash table would need spare room. */
 public final class SortedRuns {
     private SortedRuns() {}
 
-    /** Compares the keys at two offsets: first by the low 32 bits of their hashes, then by their words. */
     static int compare(long[] left, int leftOffset, long[] right, int rightOffset, int keyWords) {
         int leftHash = (int) KeyHash.ofKeyAt(left, leftOffset, keyWords);
         int rightHash = (int) KeyHash.ofKeyAt(right, rightOffset, keyWords);
@@ -22,10 +16,7 @@ public final class SortedRuns {
         return Long.compare(left[leftOffset + 1], right[rightOffset + 1]);
     }
 
-    /**
-     * Inserts the key at {@code keys[offset]} into a run that holds {@code keysInRun} keys and has room for more. This
-     * is one step of insertion sort.
-     */
+    /** One step of insertion sort. The run must have room. */
     static void insert(long[] run, int keysInRun, long[] keys, int offset, int keyWords) {
         int index = keysInRun;
         while (index > 0 && compare(run, (index - 1) * keyWords, keys, offset, keyWords) > 0) {
@@ -54,11 +45,7 @@ public final class SortedRuns {
         return merged;
     }
 
-    /**
-     * Returns the runs with one more appended. To keep the runs few, each must be more than twice as long as the next.
-     * The new run is merged with the run before it until that holds. For example, appending a run of 6 keys to runs of
-     * 100, 30 and 10 keys gives runs of 100 and 46 keys.
-     */
+    /** To keep the runs few, merges the last ones until each is more than twice as long as the next. */
     public static long[][] withRunAppended(long[][] runs, long[] newRun, int keyWords) {
         long[] last = newRun;
         int keptRuns = runs.length;
