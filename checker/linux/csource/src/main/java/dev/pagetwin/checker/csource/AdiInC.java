@@ -12,27 +12,17 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * Lets pagetwin's model use SPARC's own {@code adi_64.c} to save and restore the memory tags of swapped-out pages. ADI
- * (Application Data Integrity) is SPARC's memory tagging. The model calls the <em>arch hooks</em> of this class where
- * Linux would call the architecture. Each hook calls a C function, which runs as WebAssembly in an {@link AdiSandbox}.
- * Those functions, such as "save" and "restore", are short wrappers in {@code src/main/c/adi/exports.c}.
- *
- * <p>The kernel keeps the saved tags in tag buffers. Each mm has a page of descriptors, and each descriptor assigns one
- * buffer to a range of virtual addresses.
- *
- * <p>In this class, {@code mm} is the number of a process, and {@code va} is the number of a virtual page.
+ * Runs SPARC's {@code adi_64.c} as the arch hooks, through the wrappers in {@code src/main/c/adi/exports.c}. Each mm
+ * has a page of descriptors, each of which assigns a tag buffer to a range of virtual addresses.
  */
 final class AdiInC extends Adi {
-    /** The size of a descriptor in the sandbox. */
     private static final int DESCRIPTOR_BYTES = 16;
 
-    /** A field of a descriptor. {@link #readDescriptor} passes its ordinal to the C code, so the order matters. */
+    /** {@link #readDescriptor} passes its ordinal to the C code, so the order matters. */
     private enum DescriptorField {
         /** How many pages have tags saved in the descriptor's buffer. */
         USERS,
-        /** The first virtual page that the descriptor covers. */
         FIRST_PAGE,
-        /** The last virtual page that the descriptor covers. */
         LAST_PAGE
     }
 
@@ -41,7 +31,6 @@ final class AdiInC extends Adi {
     /** Created on first use, when the model's size is known. */
     private @MonotonicNonNull AdiSandbox sandbox;
 
-    /** Whether leaked memory or tags fail a run. See {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
 
     AdiInC(SourceCompiler compiler) {
@@ -66,7 +55,7 @@ final class AdiInC extends Adi {
     // ---- arch hooks
 
     /**
-     * Saves the tags of a page that is being unmapped. Returns whether that succeeded.
+     * Returns whether the save succeeded.
      *
      * @throws Trap if the C code crashes or hangs
      * @throws Unsupported if the C code exhausts the sandbox's heap
@@ -95,7 +84,6 @@ final class AdiInC extends Adi {
         dropDescriptors(mm);
     }
 
-    /** Frees the descriptors of an mm, so that a new process starts without saved tags. */
     private void dropDescriptors(int mm) {
         sandbox().call("forget", mm);
     }
@@ -103,11 +91,9 @@ final class AdiInC extends Adi {
     // ---- state inspection
 
     /**
-     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. These are the tags that the
-     * page can expect at swap-in. Returns false if no descriptor in use covers the page.
+     * Writes one tag per byte. {@code mm} is negative if no process has a swap entry. {@code slot} is ignored, because
+     * ADI saves tags by process and address.
      *
-     * @param mm a process that has a swap entry for the slot, or a negative number if there is none
-     * @param slot the page's swap slot. It is ignored, because ADI saves tags by process and address
      * @throws Trap if the C code crashes or hangs
      */
     @Override
@@ -119,7 +105,6 @@ final class AdiInC extends Adi {
         return true;
     }
 
-    /** Whether a descriptor that is in use covers this virtual page. */
     private boolean isCoveredByDescriptor(int mm, int va) {
         int descriptorCount = descriptors();
         for (int i = 0; i < descriptorCount; i++) {
@@ -133,8 +118,7 @@ final class AdiInC extends Adi {
     }
 
     /**
-     * Reports the descriptors that hold leaked tags. A page needs its saved tags only while its PTE is a swap or
-     * migration entry. So a descriptor must not count more users than its address range has such entries.
+     * Only swap and migration entries need saved tags, so a descriptor with more users than those has leaked.
      *
      * @throws Trap if the C code crashes or hangs
      */
@@ -173,7 +157,6 @@ final class AdiInC extends Adi {
         return sandbox().call("look", mm, descriptor, field.ordinal());
     }
 
-    /** The number of tag storage descriptors that fit in a page. */
     @Override
     protected int descriptors() {
         return AdiBlockTags.pageBytes(env().geometry().granules()) / DESCRIPTOR_BYTES;
@@ -181,7 +164,7 @@ final class AdiInC extends Adi {
 
     // ---- snapshots of the C code's state, with which a search returns to an earlier state
 
-    /** Returns a snapshot of the whole C state. This has nothing to do with {@link #saveTags}. */
+    /** A snapshot of the whole C state, unrelated to {@link #saveTags}. */
     @Override
     public long[] save() {
         return sandbox().snapshot();

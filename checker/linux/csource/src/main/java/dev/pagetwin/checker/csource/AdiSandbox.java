@@ -15,13 +15,8 @@ import java.util.Set;
 import run.endive.runtime.ByteArrayMemory;
 
 /**
- * The WebAssembly sandbox in which {@link AdiInC} runs SPARC's {@code adi_64.c}, the kernel code that saves and
- * restores the tags of swapped pages. pagetwin's model calls that code through a few C functions, the <em>hooks</em>.
- * This class implements what the C code calls in turn: memory allocation, locks, and the instructions that load and
- * store tags.
- *
- * <p>At the end of each hook, this class takes a snapshot of the C state. A search for bugs uses the snapshots to
- * return to earlier states.
+ * The sandbox of {@code adi_64.c}: gives it allocation, locks and tag instructions, and takes a snapshot after each
+ * hook.
  */
 final class AdiSandbox {
     /** The size in pages of the kernel's largest tag buffer. */
@@ -33,7 +28,6 @@ final class AdiSandbox {
     /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
     private static final int TAG_ASI = 0x90;
 
-    /** Gives access to the model's pages and sizes. */
     private final ArchEnv env;
 
     private final SourceCoverage coverage;
@@ -45,10 +39,8 @@ final class AdiSandbox {
     /** The C state after the latest hook: the globals, the heap, and the orders in which locks have been taken. */
     private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
 
-    /** Whether {@link #peekSavedTags} is running. */
     private boolean isInspecting;
 
-    /** Whether the model may make the allocations of the running call fail. */
     private boolean allocationsMayFail;
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
@@ -64,21 +56,19 @@ final class AdiSandbox {
                 ByteArrayMemory::new);
         this.locks = new LocksInC(instance.memory()::readCString);
         instance.export("start").call(); // enables ADI in the C code
-        // A snapshot finds the pointers in the heap by their values. Saved tags can look like a pointer into the middle
-        // of a buffer, so only the start address of an allocation counts as a pointer.
+        // Saved tags can look like a pointer into a buffer, so only an allocation's start counts as a pointer.
         this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.TO_START);
         if (!reportsLeaks) {
             heap.ignoreLeaks();
         }
     }
 
-    /** The compiler's {@code -D} options for a model with this many granules, that is, tags per page. */
     static List<String> defines(int granules) {
         return List.of(
                 "-DPAGE_SHIFT=" + AdiBlockTags.pageShift(granules), "-DPT_ADI_BLOCK=" + AdiBlockTags.BLOCK_BYTES);
     }
 
-    /** The size of the heap. Each mm needs a page of descriptors, and at worst a tag buffer for each virtual page. */
+    /** Each mm needs a page of descriptors, and at worst a tag buffer for each virtual page. */
     private static int heapBytes(Geometry geometry) {
         int virtualPagesPerMm = geometry.vas();
         int pages = geometry.mms() * (1 + virtualPagesPerMm * BUFFER_PAGES);
@@ -92,7 +82,6 @@ final class AdiSandbox {
         return instance.export(function).call(arguments);
     }
 
-    /** Like {@link #call}, but the model may inject allocation failures. */
     long callAllowingAllocationFailures(String function, long... arguments) {
         allocationsMayFail = true;
         try {
@@ -103,9 +92,7 @@ final class AdiSandbox {
     }
 
     /**
-     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. To get them, it makes the C
-     * code restore them to a scratch page outside the model. That call does not count for coverage, and its changes to
-     * the heap are undone.
+     * Writes one tag per byte, by a restore to a scratch page. That call is undone, and does not count for coverage.
      */
     void peekSavedTags(int mm, int va, byte[] out) {
         isInspecting = true;
@@ -128,7 +115,6 @@ final class AdiSandbox {
 
     // ---- calls from C
 
-    /** The names of the functions that the C code may import from Java. */
     static Set<String> knownImports() {
         return Set.of(
                 "alloc",
@@ -143,8 +129,7 @@ final class AdiSandbox {
     }
 
     /**
-     * Implements the functions that the C code imports. The functions named {@code pt_asm_*} replace inline assembly
-     * (see {@link AsmCalls}), and {@code done} is called at the end of each hook. The handler of a void function
+     * {@code pt_asm_*} replace inline assembly ({@link AsmCalls}), and {@code done} ends each hook. A void function
      * returns 0.
      */
     private Map<String, WasmInstance.ImportHandler> importHandlers() {
@@ -188,13 +173,12 @@ final class AdiSandbox {
         return handlers;
     }
 
-    /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
     private long alloc(int bytes) {
         if (!allocationsMayFail && !isInspecting) {
             // Tell the coverage report that the failure of this allocation is never tested.
             coverage.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
-        // allocTagBuffer() allocates nothing. It only asks the model whether this allocation is to succeed.
+        // allocTagBuffer() only asks the model whether this allocation is to succeed.
         boolean injectsFailure = allocationsMayFail && !env.allocTagBuffer();
         if (injectsFailure) {
             return Heap.NULL;
@@ -206,7 +190,6 @@ final class AdiSandbox {
         return address;
     }
 
-    /** Checks that no lock is held, commits the written tags, and takes a snapshot unless this is an inspection. */
     private long endHook() {
         locks.requireNoneHeld();
         blockTags.commitPendingStores();

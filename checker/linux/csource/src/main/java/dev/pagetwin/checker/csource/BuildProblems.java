@@ -10,16 +10,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Collects the reasons why the user's kernel C files do not build, so that one error message can list them all. The
- * files are built against pagetwin's <em>stub headers</em>, which imitate only part of the kernel's API. So the usual
- * reason is a name that the stubs lack. {@link MissingNameSearch} supplies the messages of clang, and
- * {@link ModuleLinker} supplies the messages of the linker.
- */
+/** Collects the reasons why the user's C files do not build against the stubs, for one error message. */
 final class BuildProblems {
     /**
-     * Matches clang's errors about an unknown or incomplete type, or an unknown identifier. The group is the quoted
-     * name, without {@code const} and asterisks: {@code 'const struct foo *'} gives {@code struct foo}.
+     * The group is the quoted name, without {@code const} and asterisks: {@code 'const struct foo *'} gives
+     * {@code struct foo}.
      */
     private static final Pattern UNKNOWN_NAME = Pattern.compile("error: (?:unknown type name"
             + "|use of undeclared identifier"
@@ -29,22 +24,15 @@ final class BuildProblems {
     private static final Pattern UNDECLARED_IDENTIFIER =
             Pattern.compile("error: use of undeclared identifier '(\\w+)'");
     private static final Pattern MISSING_MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
-    /** A warning about an undeclared function. The groups are {@code FILE:LINE} and the function's name. */
     private static final Pattern UNDECLARED_CALL =
             Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
 
-    /** Maps each missing name to the first message about it. The user can define these names in a header. */
+    /** The first message about each missing name. The user can define these in a header. */
     private final Map<String, String> names = new LinkedHashMap<>();
 
-    /** The messages about problems other than a missing name, such as a missing member of a struct. */
     private final Set<String> unfixableLines = new LinkedHashSet<>();
 
-    /**
-     * Records a missing name.
-     *
-     * @param location such as {@code mteswap.c:57: }, or empty
-     * @param verb what the code does with the name: "calls" or "uses"
-     */
+    /** {@code location} is such as {@code mteswap.c:57: }, or empty. {@code verb} is "calls" or "uses". */
     void addMissingName(String name, String location, String verb) {
         names.putIfAbsent(
                 name, location + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
@@ -54,13 +42,7 @@ final class BuildProblems {
         unfixableLines.add(line);
     }
 
-    /**
-     * Records and returns the missing types that clang has reported as "undeclared identifier". Such an identifier is
-     * taken for a type if a declaration begins with it, as with {@code foo_t} in {@code foo_t *x}.
-     *
-     * @param diagnostics the lines of clang's output
-     * @param source the C code that was compiled
-     */
+    /** An undeclared identifier is taken for a type if a declaration begins with it, as in {@code foo_t *x}. */
     Set<String> addTypes(List<String> diagnostics, String source) {
         Set<String> types = new LinkedHashSet<>();
         for (String line : diagnostics) {
@@ -79,13 +61,7 @@ final class BuildProblems {
         return types;
     }
 
-    /**
-     * Records the missing names that the compiler's errors and warnings mention.
-     *
-     * @param file the user's file. A call of an undeclared function counts only in this file. Headers from the kernel
-     *     tree have many such calls, but in functions that are never used
-     * @param defined the names that the stub header mentions, or that the user's or pagetwin's files define
-     */
+    /** An undeclared call counts only in the user's {@code file}: the tree's headers have many, in unused functions. */
     void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
         for (String line : diagnostics) {
             Matcher unknownName = UNKNOWN_NAME.matcher(line);
@@ -108,9 +84,7 @@ final class BuildProblems {
         return names.isEmpty() && unfixableLines.isEmpty();
     }
 
-    /**
-     * Returns the exception that lists all the problems. It reports them as a limit of pagetwin, not as the user's bug.
-     */
+    /** Reports the problems as a limit of pagetwin, not as the user's bug. */
     SourceException toException() {
         List<String> lines = new ArrayList<>(names.values());
         lines.addAll(unfixableLines);

@@ -6,18 +6,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Lists the <em>entry points</em> of the kernel C files that the user wants to test, and checks their parameter types.
- * An entry point is a function of those files that pagetwin calls. Those of page table code are not listed.
- *
- * <p>Java calls each entry point through a small C <em>wrapper</em> that belongs to pagetwin. The wrapper's arguments
- * must fit the entry point, but the linker cannot check that: in WebAssembly, a page, a folio, a swap entry and a count
- * all have the same type. So this class compares the types as they are written in the source.
+ * The functions of the user's C files that pagetwin's wrappers call, except in page table code. Their parameter types
+ * are compared as source text, since in WebAssembly a page, a folio, a swap entry and a count are one type.
  */
 final class EntryPoints {
-    /**
-     * Maps each <em>fallback</em> to the hook that it stands in for. A hook is an {@code arch_*} function that the
-     * kernel's generic mm code calls. If the user's files do not define the hook, the wrapper calls the fallback.
-     */
+    /** If the user's files do not define a hook, the wrapper calls its fallback. */
     static final Map<String, String> HOOK_BY_FALLBACK = Map.of(
             "mte_save_tags", "arch_prepare_to_swap",
             "mte_restore_tags", "arch_swap_restore",
@@ -28,7 +21,7 @@ final class EntryPoints {
     private static final List<String> RESTORE = List.of("swp_entry_t, struct folio *", "swp_entry_t, struct page *");
     private static final List<String> ADI = List.of("struct mm_struct *, struct vm_area_struct *, int, pte_t");
 
-    /** The parameter lists that the wrappers can supply for each entry point. They differ between kernel versions. */
+    /** The parameter lists that the wrappers can supply. They differ between kernel versions. */
     private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
             Map.entry("arch_prepare_to_swap", SAVE),
             Map.entry("mte_save_tags", SAVE),
@@ -45,7 +38,6 @@ final class EntryPoints {
 
     private EntryPoints() {}
 
-    /** A signature's parameter types, such as {@code int, struct page *}. Common integer types become {@code int}. */
     static String parameterTypes(String signature) {
         String list = signature.substring(signature.lastIndexOf('(') + 1, signature.lastIndexOf(')'));
         List<String> types = new ArrayList<>();
@@ -61,24 +53,17 @@ final class EntryPoints {
         return String.join(", ", types);
     }
 
-    /** Whether a hook takes a folio. If the hook is not defined, the answer is about its fallback. */
     static boolean takesFolio(Map<String, String> signatureByName, String hook, String fallback) {
         String signature = signatureByName.getOrDefault(hook, signatureByName.getOrDefault(fallback, "()"));
         return parameterTypes(signature).endsWith("struct folio *");
     }
 
-    /**
-     * Whether a wrapper calls the function {@code name}.
-     *
-     * @param signatureByName all functions that the user's files define
-     */
     static boolean isCalledByWrapper(String name, Map<String, String> signatureByName) {
         String hook = HOOK_BY_FALLBACK.get(name);
         boolean isUnneededFallback = hook != null && signatureByName.containsKey(hook);
         return PARAMETERS.containsKey(name) && !isUnneededFallback;
     }
 
-    /** Finds the entry points whose parameters no wrapper can supply. Maps the name of each to an error message. */
     static Map<String, String> describeUnknownSignatures(Map<String, String> signatureByName) {
         Map<String, String> messageByName = new TreeMap<>();
         signatureByName.forEach((name, signature) -> {

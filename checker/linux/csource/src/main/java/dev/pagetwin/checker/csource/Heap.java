@@ -5,34 +5,24 @@ import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import run.endive.runtime.Memory;
 
 /**
- * The dynamic memory of kernel C code that runs in a WebAssembly sandbox. {@link HeapChunks} implements {@code kzalloc}
- * and {@code kfree}. {@link HeapSnapshots} saves and restores the allocations and the global variables, so that a
- * search for bugs can return to an earlier state.
- *
- * <p>A snapshot is made much as a copying garbage collector works. It follows the pointers from the globals, gives the
- * allocations new addresses, and adjusts the pointers. The types of the C data are unknown, so a word is taken for a
- * pointer if its value is the address of allocated memory (see {@link PointerTargets}).
+ * The dynamic memory of sandboxed C code. The types of its data are unknown, so a snapshot takes a word for a pointer
+ * if its value is the address of allocated memory.
  */
 final class Heap {
-    /**
-     * Which words in an allocation a snapshot takes for pointers. For global variables, {@link #ANYWHERE} always
-     * applies.
-     */
+    /** Which words in an allocation count as pointers. For globals, {@link #ANYWHERE} always applies. */
     enum PointerTargets {
-        /** The address of any byte of an allocation. This is needed for a pointer to an embedded list head. */
+        /** Any byte of an allocation, as a pointer to an embedded list head needs. */
         ANYWHERE,
 
         /**
-         * Only the address of an allocation's first byte. This is for C code with large allocations, where plain data
-         * such as tags or user addresses often looks like a pointer into the middle of an allocation.
+         * Only the first byte: with large allocations, plain data such as tags often looks like an interior pointer.
          */
         TO_START
     }
 
-    /** The heap's first address. It lies above the stack and globals, and is a value that plain data rarely has. */
+    /** Above the stack and globals, and a value that plain data rarely has. */
     static final int BASE = 0x0002f5a0;
 
-    /** C's null pointer. */
     static final int NULL = 0;
 
     private final Memory memory;
@@ -42,13 +32,6 @@ final class Heap {
     private final HeapSnapshots snapshots;
     private boolean reportsLeaks = true;
 
-    /**
-     * Creates the heap of a fresh sandbox.
-     *
-     * @param globalsStart the start address of the globals
-     * @param globalsEnd their end address
-     * @param bytes the heap size
-     */
     Heap(Memory memory, int globalsStart, int globalsEnd, int bytes, PointerTargets pointerTargets) {
         this.memory = memory;
         this.globalsStart = globalsStart;
@@ -57,18 +40,16 @@ final class Heap {
         this.snapshots = new HeapSnapshots(memory, chunks, globalsStart, globalsBytes, pointerTargets);
     }
 
-    /** Creates the heap of a fresh sandbox. Its snapshots include all the sandbox's global variables. */
     static Heap ofSandbox(WasmInstance sandbox, int bytes, PointerTargets pointerTargets) {
         return new Heap(
                 sandbox.memory(), sandbox.addressOf("__global_base"), sandbox.variablesEnd(), bytes, pointerTargets);
     }
 
-    /** The WebAssembly pages that a sandbox needs for a heap of this size, and for everything below the heap. */
     static int wasmPagesFor(int heapBytes) {
         return (BASE + heapBytes) / Memory.PAGE_SIZE + 1;
     }
 
-    /** Rounds a size in bytes up to a multiple of 4, the size of a pointer in the sandbox. */
+    /** A word is 4 bytes, the size of a pointer in the sandbox. */
     private static int roundUpToWords(int bytes) {
         return (bytes + Integer.BYTES - 1) & -Integer.BYTES;
     }
@@ -78,32 +59,27 @@ final class Heap {
         return chunks.alloc(bytes);
     }
 
-    /** {@code kfree}. Returns the number of bytes that were freed. */
+    /** {@code kfree}. Returns the number of bytes freed. */
     int free(int address) {
         return chunks.free(address);
     }
 
-    /**
-     * Runs calls into C, and then undoes all their writes by copying the raw bytes back. A snapshot would not do here:
-     * if plain data such as tags looked like a pointer, the snapshot would adjust it, and so change the data.
-     */
+    /** Copies the raw bytes back, since a snapshot would change plain data that looks like a pointer. */
     void runAndUndo(Runnable calls) {
         byte[] globals = memory.readBytes(globalsStart, globalsBytes);
         chunks.runAndUndo(calls);
         memory.write(globalsStart, globals, 0, globals.length);
     }
 
-    /** Takes a snapshot. Throws {@link Trap} if an allocation has leaked, that is, if no pointer leads to it. */
+    /** Throws {@link Trap} if no pointer leads to an allocation. */
     long[] save() {
         return snapshots.save(reportsLeaks);
     }
 
-    /** Makes {@link #save} free a leaked allocation instead of throwing. */
     void ignoreLeaks() {
         reportsLeaks = false;
     }
 
-    /** Restores a snapshot from {@link #save}. */
     void load(long[] saved) {
         snapshots.load(saved);
     }

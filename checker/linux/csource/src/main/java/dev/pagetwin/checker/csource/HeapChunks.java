@@ -5,20 +5,15 @@ import java.util.Arrays;
 import run.endive.runtime.Memory;
 
 /**
- * Implements {@code kzalloc} and {@code kfree} for kernel C code that runs in a WebAssembly sandbox. It divides the
- * sandbox's {@link Heap} into chunks of 16 bytes, and gives consecutive chunks to each allocation. An allocation is
- * identified by the index of its first chunk.
+ * {@code kzalloc} and {@code kfree} over chunks of the {@link Heap}. An allocation is identified by its first chunk.
  */
 final class HeapChunks {
     static final int CHUNK_BYTES = 16;
 
-    /** The result of {@link #chunkOf} and {@link #allocationAround} if there is no such chunk. */
     static final int NO_CHUNK = -1;
 
-    /** The value of {@link #sizeAt} for a free chunk. */
     private static final int FREE = 0;
 
-    /** The value of {@link #sizeAt} for each chunk of an allocation except the first. */
     private static final int INTERIOR = -1;
 
     /** Poison for freed memory, to expose use after free. */
@@ -26,10 +21,7 @@ final class HeapChunks {
 
     private final Memory memory;
 
-    /**
-     * For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. For
-     * example, an allocation of 40 bytes has the entries 40, INTERIOR, INTERIOR.
-     */
+    /** The bytes of the allocation that starts at each chunk. One of 40 bytes has 40, INTERIOR, INTERIOR. */
     private final int[] sizeAt;
 
     private int liveAllocations;
@@ -56,7 +48,6 @@ final class HeapChunks {
                 memory.fill((byte) 0, addressOf(start), addressOf(start + chunksNeeded));
                 return addressOf(start);
             }
-            // The chunk at start + freeChunks is in use. Continue after it.
             start += freeChunks + 1;
         }
         return Heap.NULL;
@@ -98,14 +89,12 @@ final class HeapChunks {
         return addressOf(start);
     }
 
-    /** Runs calls into C, and then restores all allocations and their contents. */
     void runAndUndo(Runnable calls) {
         byte[] contents = memory.readBytes(Heap.BASE, highWaterMark * CHUNK_BYTES);
         int[] sizes = Arrays.copyOf(sizeAt, highWaterMark);
         int allocations = liveAllocations;
         calls.run();
         memory.write(Heap.BASE, contents, 0, contents.length);
-        // Free the chunks that the calls have newly used, and restore the entries of the other chunks.
         Arrays.fill(sizeAt, sizes.length, highWaterMark, FREE);
         System.arraycopy(sizes, 0, sizeAt, 0, sizes.length);
         highWaterMark = sizes.length;
@@ -128,7 +117,6 @@ final class HeapChunks {
         return sizeAt[chunk] > 0;
     }
 
-    /** The size in bytes of the allocation that starts at this chunk. */
     int bytesOf(int allocation) {
         return sizeAt[allocation];
     }
@@ -141,12 +129,11 @@ final class HeapChunks {
         return liveAllocations;
     }
 
-    /** All chunks from this index on are free. */
     int highWaterMark() {
         return highWaterMark;
     }
 
-    /** The number of chunks that an allocation takes. Even an allocation of 0 bytes takes one. */
+    /** Even an allocation of 0 bytes takes one. */
     static int chunksFor(int bytes) {
         return Math.max(1, (bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
     }
@@ -155,7 +142,6 @@ final class HeapChunks {
         return Heap.BASE + chunk * CHUNK_BYTES;
     }
 
-    /** The index of the chunk that contains an address, or {@link #NO_CHUNK} if the address is outside the heap. */
     private int chunkOf(int address) {
         int offset = address - Heap.BASE;
         return offset < 0 || offset >= sizeAt.length * CHUNK_BYTES ? NO_CHUNK : offset / CHUNK_BYTES;

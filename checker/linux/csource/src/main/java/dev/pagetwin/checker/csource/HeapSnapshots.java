@@ -6,22 +6,8 @@ import java.util.Arrays;
 import run.endive.runtime.Memory;
 
 /**
- * Takes and restores snapshots of the global variables and the {@link Heap} of C code in a WebAssembly sandbox. A
- * search for bugs uses them to return to earlier states, and to recognise a state that it has seen before.
- *
- * <p>{@link #save} works like a copying garbage collector:
- *
- * <ol>
- *   <li>It records each 32-bit word of the global variables that has changed since boot.
- *   <li>A word that points into an allocation counts as a pointer (but see {@link Heap.PointerTargets}). That
- *       allocation is queued and gets the next free address of a compacted heap. The word is recorded with the new
- *       address.
- *   <li>It records the queued allocations in the same way, which may queue more.
- *   <li>An allocation that was never reached is a leak.
- * </ol>
- *
- * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The heap starts at an
- * unusual address, {@link Heap#BASE}, so that plain data is unlikely to be mistaken for a pointer.
+ * Snapshots the globals and the {@link Heap} like a copying garbage collector, so that states which differ only in the
+ * addresses of their allocations have equal snapshots. An allocation that is not reached is a leak.
  *
  * <p>A snapshot is an array of longs, with this layout:
  *
@@ -32,7 +18,6 @@ import run.endive.runtime.Memory;
  * </pre>
  */
 final class HeapSnapshots {
-    /** The value of {@link #newAddressAt} for an allocation to which no pointer was seen yet. */
     private static final int NOT_REACHED = 0;
 
     private static final long LOW_HALF = 0xffffffffL;
@@ -45,18 +30,15 @@ final class HeapSnapshots {
 
     // The following fields are the working state of save().
 
-    /** For the first chunk of each allocation: the allocation's address in the snapshot, or {@link #NOT_REACHED}. */
+    /** At its first chunk, the allocation's address in the snapshot, or {@link #NOT_REACHED}. */
     private final int[] newAddressAt;
 
-    /** The first chunks of the allocations that {@link #save} has reached, in the order of their discovery. */
     private int[] queue = new int[16];
 
     private int queueLength;
 
-    /** The address that the next allocation to be reached gets in the snapshot. */
     private int nextNewAddress;
 
-    /** The snapshot that is being written, in its first {@link #length} elements. */
     private long[] snapshot = new long[16];
 
     private int length;
@@ -72,9 +54,8 @@ final class HeapSnapshots {
     }
 
     /**
-     * Takes a snapshot.
+     * Unless {@code reportsLeaks}, frees the unreachable allocations.
      *
-     * @param reportsLeaks whether an unreachable allocation is an error; otherwise it is freed
      * @throws Trap if a leak is reported
      */
     long[] save(boolean reportsLeaks) {
@@ -83,7 +64,6 @@ final class HeapSnapshots {
         nextNewAddress = Heap.BASE;
         length = 0;
         appendChangedGlobals();
-        // The queue grows while this loop finds further pointers.
         for (int i = 0; i < queueLength; i++) {
             appendAllocation(queue[i]);
         }
@@ -115,7 +95,7 @@ final class HeapSnapshots {
     private void appendAllocation(int firstChunk) {
         int bytes = chunks.bytesOf(firstChunk);
         append(bytes);
-        // Each long holds two 32-bit words of the allocation. The word at the lower address is the low half.
+        // The word at the lower address is the low half of a long.
         for (int offset = 0; offset < bytes; offset += Long.BYTES) {
             int highOffset = offset + Integer.BYTES;
             int high = highOffset < bytes ? snapshotWord(firstChunk, highOffset, bytes) : 0;
@@ -124,28 +104,20 @@ final class HeapSnapshots {
         }
     }
 
-    /**
-     * Returns a word of an allocation as the snapshot records it. A whole word may be a pointer, and then gets its new
-     * value. If the allocation ends in the middle of the word, the bytes beyond the end become zero.
-     */
+    /** Relocates a whole word. In a partial one, the bytes beyond the allocation's end become zero. */
     private int snapshotWord(int firstChunk, int offset, int allocationBytes) {
         int value = memory.readInt(HeapChunks.addressOf(firstChunk) + offset);
         int excessBytes = offset + Integer.BYTES - allocationBytes;
         if (excessBytes <= 0) {
             return relocateAndQueue(value, pointerTargets);
         }
-        // Memory is little-endian, so the allocation's own bytes are the low ones. For 3 bytes the mask is 0x00ffffff.
+        // Memory is little-endian, so the allocation's own bytes are the low ones.
         int ownBytes = allocationBytes - offset;
         int ownBytesMask = (1 << (Byte.SIZE * ownBytes)) - 1;
         return value & ownBytesMask;
     }
 
-    /**
-     * If the word is a pointer into an allocation, returns the value that it will have after {@link #load}, and queues
-     * the allocation if it is reached for the first time. Returns any other word unchanged.
-     *
-     * @param allowed whether an address in the middle of an allocation counts as a pointer
-     */
+    /** Returns a pointer's value after {@link #load}, and any other word unchanged. */
     private int relocateAndQueue(int word, Heap.PointerTargets allowed) {
         int chunk = chunks.allocationAround(word);
         if (chunk == HeapChunks.NO_CHUNK) {
@@ -169,11 +141,8 @@ final class HeapSnapshots {
         return newAddressAt[chunk] + offset;
     }
 
-    /** Throws for the first allocation that the snapshot has not reached. If leaks are ignored, frees all of them. */
     private void handleLeaks(boolean reportsLeaks) {
-        // The queue holds every allocation that was reached, so any further live allocation has leaked.
         while (queueLength != chunks.liveAllocations()) {
-            // Find the first allocation that has got no address in the snapshot.
             int leakedChunk = 0;
             while (!chunks.startsAllocation(leakedChunk) || newAddressAt[leakedChunk] != NOT_REACHED) {
                 leakedChunk++;
@@ -198,7 +167,7 @@ final class HeapSnapshots {
         return ((long) high << Integer.SIZE) | (low & LOW_HALF);
     }
 
-    /** Restores a snapshot from {@link #save}. The snapshot {@code {0}} is the state at boot. */
+    /** The snapshot {@code {0}} is the state at boot. */
     void load(long[] saved) {
         memory.write(globalsStart, globalsAtBoot, 0, globalsAtBoot.length);
         int changedGlobals = (int) saved[0];
@@ -207,7 +176,7 @@ final class HeapSnapshots {
             memory.writeI32(globalsStart + offset, (int) saved[i]);
         }
         chunks.forgetAll();
-        // Lay the allocations out one after the other. That gives them the addresses that save() has assigned.
+        // One after the other, the allocations get the addresses that save() has assigned.
         int position = 1 + changedGlobals;
         while (position < saved.length) {
             int bytes = (int) saved[position++];

@@ -11,13 +11,8 @@ import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.spec.id.SlotNo;
 
 /**
- * The folio on which arm64's C code is working. Two <em>hooks</em> of that code take a folio: one saves a
- * folio's tags at swap-out, and the other restores them at swap-in. {@link TagCalls} announces the folio before each
- * call. This class then answers the C code's questions about the folio's size and its swap entry.
- *
- * <p>Usually the folio is part of pagetwin's model. But pagetwin also needs to read and set the tags that the C code
- * has saved for a swap slot, and can reach them only through the hooks. For that it passes a <em>scratch page</em>,
- * which is not in the model.
+ * The folio of the latest save or restore hook, which {@link TagCalls} announces. It may be a scratch page outside the
+ * model, since pagetwin can reach a slot's saved tags only through the hooks.
  */
 final class HookFolio {
     /** The scratch page with which pagetwin peeks into a slot: the restore hook copies the slot's tags to this page. */
@@ -41,20 +36,16 @@ final class HookFolio {
         RESTORE
     }
 
-    /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
 
     private final SourceCoverage coverage;
 
     private Hook runningHook = Hook.NONE;
 
-    /** The first PFN of the folio that was passed to the latest save or restore hook. */
     private int folioHead;
 
-    /** The first swap slot of that folio. */
     private @SlotNo int folioSlot = Ids.slot(0);
 
-    /** The number of pages of that folio. */
     private int folioPages = 1;
 
     HookFolio(ArchEnv env, SourceCoverage coverage) {
@@ -79,7 +70,7 @@ final class HookFolio {
         folioPages = pages;
     }
 
-    /** Begins a call that neither saves nor restores a folio. This does not end the use of a scratch page. */
+    /** Does not end the use of a scratch page. */
     void beginOtherCall() {
         runningHook = Hook.NONE;
     }
@@ -96,7 +87,6 @@ final class HookFolio {
         return runningHook == Hook.SAVE;
     }
 
-    /** Whether the latest save or restore was on a scratch page. {@link #endUseOfScratchPage} resets this. */
     boolean isUsingScratchPage() {
         return isScratchPfn(folioHead);
     }
@@ -109,15 +99,12 @@ final class HookFolio {
         return pfn == PEEK_PFN || pfn == FILL_PFN;
     }
 
-    /** Whether a page belongs to the folio. Always false outside a save or a restore. */
+    /** Always false outside a save or a restore. */
     boolean contains(int pfn) {
         return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
     }
 
-    /**
-     * Notes for the test report that the model has simplified something, such as an allocation that can never fail. A
-     * hook on a scratch page is not part of the test, and leaves no note.
-     */
+    /** A hook on a scratch page is not part of the test, and leaves no note. */
     void recordSubstitution(Substitution substitution) {
         if (runningHook == Hook.NONE || !isUsingScratchPage()) {
             coverage.recordSubstitution(substitution);
@@ -134,7 +121,6 @@ final class HookFolio {
         return contains(pfn) ? folioPages : env.folioPages(Ids.pfn(pfn));
     }
 
-    /** Returns the swap entry of a page of the folio that is being saved or restored. */
     long swapEntryOf(int pfn) {
         if (runningHook == Hook.NONE) {
             throw new Unsupported("reads the swap entry of a page, which is only modelled in a save or a restore");
@@ -142,8 +128,7 @@ final class HookFolio {
         if (!contains(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
-        // A folio that is swapped in without the swap cache has no swap entry of its own. We still answer with the slot
-        // that is being read, and note that in the report.
+        // A folio that bypasses the swap cache has no swap entry. Answer with the slot being read, and note that.
         if (runningHook == Hook.RESTORE && !isInSwapCache(pfn)) {
             recordSubstitution(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
@@ -154,7 +139,6 @@ final class HookFolio {
         return !isScratchPfn(pfn) && env.has(Ids.pfn(pfn), PageFlag.SWAPCACHE);
     }
 
-    /** Encodes a slot as the stubs' {@code swp_entry_t}. */
     private long encodeSwapEntry(@SlotNo int slotNumber) {
         return (long) env.geometry().swapDeviceOf(slotNumber) << SWAP_TYPE_SHIFT
                 | env.geometry().offsetOnDevice(slotNumber);
@@ -167,7 +151,7 @@ final class HookFolio {
         return new StructPageArray();
     }
 
-    /** The array as 64-bit words. Only one word is modelled: {@code folio->swap} of the hook's folio, for reading. */
+    /** In 64-bit words. Only {@code folio->swap} of the hook's folio is modelled, for reading. */
     private final class StructPageArray implements ForwardingMemory.ForwardedWords {
         /** @throws Unsupported for any other word */
         @Override

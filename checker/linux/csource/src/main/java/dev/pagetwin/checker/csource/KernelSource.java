@@ -19,7 +19,6 @@ public enum KernelSource {
         this.files = List.of(files);
     }
 
-    /** The file's path in a kernel tree. */
     public String path() {
         return files.get(0);
     }

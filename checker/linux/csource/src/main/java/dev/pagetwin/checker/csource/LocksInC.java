@@ -8,18 +8,11 @@ import java.util.function.IntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks how kernel C code in a WebAssembly sandbox uses its locks, much as lockdep does. pagetwin's {@code locks.h}
- * replaces {@code spin_lock()} and its relatives with calls to this class. {@link LockRules} does the bookkeeping.
- *
- * <p>A lock is identified by its address. For error messages, each call also passes its <em>call site</em>: the address
- * of a C string such as {@code "&pool_lock at pool.c:31"}.
- *
- * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. When a
- * search for bugs returns to an earlier state, it needs that state's lock orders too. So this class can append them to
- * a snapshot of the {@link Heap}.
+ * Checks the locks of sandboxed C code, much as lockdep does, behind {@code locks.h}. A lock is its address. A call
+ * site is the address of a C string such as {@code "&pool_lock at pool.c:31"}.
  */
 final class LocksInC {
-    /** The address that {@code rcu_read_lock()} passes. It takes no real lock, and excludes no other task. */
+    /** {@code rcu_read_lock()} passes this. It takes no real lock, and excludes no other task. */
     static final int RCU_ADDRESS = 0;
 
     /** The mode bit of a read lock, {@code PT_SHARED} in {@code locks.h}. */
@@ -31,14 +24,12 @@ final class LocksInC {
     /** Stands for the call sites in a lock order that was loaded from a snapshot, which does not keep them. */
     private static final int UNKNOWN_CALL_SITE = 0;
 
-    /** Returns the C string at an address of the sandbox. */
     private final IntFunction<String> readCString;
 
     private final LockRules rules;
 
     LocksInC(IntFunction<String> readCString) {
         this.readCString = readCString;
-        // The rules get a function that describes, for their error messages, where a lock was taken.
         this.rules = new LockRules(acquisition -> {
             int callSite = (int) acquisition.place();
             return describeCallSite(readCString, callSite);
@@ -46,11 +37,9 @@ final class LocksInC {
     }
 
     /**
-     * Takes a lock. Returns false if the call is a trylock that fails.
+     * Returns false if a trylock fails; {@code modeBits} has any of {@code READ_LOCK_BIT} and {@code TRYLOCK_BIT}. An
+     * inspection checks no lock order, and meets no other task.
      *
-     * @param modeBits any of {@link #READ_LOCK_BIT} and {@link #TRYLOCK_BIT}
-     * @param isInspection true if pagetwin has called the C code only to read its state. In that case the lock order is
-     *     not checked, and a trylock never fails because of another task
      * @throws Trap if the call would deadlock, or reverses an earlier lock order
      */
     boolean lock(int address, int modeBits, int callSite, boolean isInspection) {
@@ -72,7 +61,7 @@ final class LocksInC {
         return true;
     }
 
-    /** Whether the running call holds the lock already. Only a read lock may be taken again, and only for reading. */
+    /** Only a read lock may be taken again, and only for reading. */
     private boolean conflictsWithOwnLock(int address, boolean isReadLock) {
         return rules.holdsAny(held -> {
             boolean bothOnlyRead = isReadLock && held.shared();
@@ -80,10 +69,7 @@ final class LocksInC {
         });
     }
 
-    /**
-     * Whether a trylock finds its lock taken. No other task really runs. But a step of a test can ask for, say, its
-     * second trylock to fail, and {@link LockRules} then pretends that another task holds that lock.
-     */
+    /** No other task really runs, but a step can ask for, say, its second trylock to fail. */
     private boolean isHeldByAnotherTask(int address, LockAcquisition request) {
         return address != RCU_ADDRESS && rules.decideWhetherTrylockFails(request);
     }
@@ -116,38 +102,30 @@ final class LocksInC {
         return LockOrderWords.append(heapSnapshot, rules, LocksInC::addressIfGlobal);
     }
 
-    /**
-     * Returns the address of a lock in a global variable, and null for a lock on the heap. A snapshot leaves out the
-     * locks on the heap, because their addresses change when the snapshot is loaded.
-     */
+    /** Null for a lock on the heap, whose address changes when a snapshot is loaded. */
     private static @Nullable Long addressIfGlobal(Object lock) {
         boolean isGlobal = addressOf(lock) < Heap.BASE;
         return isGlobal ? Long.valueOf(addressOf(lock)) : null;
     }
 
-    /** Restores the lock orders from a result of {@link #appendLockOrders}. */
     void loadLockOrders(long[] snapshot) {
         LockOrderWords.load(snapshot, rules, LocksInC::lockAt, UNKNOWN_CALL_SITE);
     }
 
-    /** Returns the heap's snapshot from a result of {@link #appendLockOrders}. */
     static long[] withoutLockOrders(long[] snapshot) {
         return LockOrderWords.withoutOrders(snapshot);
     }
 
     // ---- helpers
 
-    /** {@link LockRules} accepts any object as a lock. This class always gives it the address, as an Integer. */
     private static int addressOf(Object lock) {
         return (int) lock;
     }
 
-    /** The inverse of {@link #addressOf}. */
     private static Object lockAt(long address) {
         return Integer.valueOf((int) address);
     }
 
-    /** Returns a call site's text without the leading ampersand, such as {@code pool_lock at pool.c:31}. */
     private static String describeCallSite(IntFunction<String> readCString, int callSite) {
         return callSite == UNKNOWN_CALL_SITE
                 ? "a lock"

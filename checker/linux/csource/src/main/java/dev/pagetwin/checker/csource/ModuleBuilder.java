@@ -11,13 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Builds the user's kernel C files into a WebAssembly module, which pagetwin can run without a kernel. A {@link Shim}
- * stands in for the rest of the kernel, with stub headers and a few C files.
- *
- * <p>The build compiles the user's files, then the shim's files, and links them all. The user's files get
- * <em>probes</em>: inserted code that records that a line or a block has run.
- */
+/** Builds the user's C files, with coverage probes, and a {@link Shim} into a WebAssembly module. */
 final class ModuleBuilder {
     private static final List<String> OPTIONS = List.of(
             "--target=wasm32",
@@ -39,10 +33,7 @@ final class ModuleBuilder {
     private final SourceCoverage coverage;
     private final UserFileCompiler userFileCompiler;
 
-    /**
-     * The probes for single lines, which tell where a failure happened. (The probes for blocks belong to
-     * {@link #coverage}.) Each build replaces this object, but gives each line the same number as before.
-     */
+    /** Tell where a failure happened. Each build replaces this object, but numbers the lines as before. */
     private LineProbes lineProbes = new LineProbes();
 
     ModuleBuilder(Clang clang, Shim shim, Path directory, UserSources sources, SourceCoverage coverage) {
@@ -55,12 +46,7 @@ final class ModuleBuilder {
         this.userFileCompiler = new UserFileCompiler(clang, shim, directory, sources, coverage);
     }
 
-    /**
-     * Compiles and links the files. Only one thread at a time may call this method.
-     *
-     * @param defines the compiler's {@code -D} options. The same files may be built again with other defines
-     * @param isFirstBuild whether the files are being built for the first time
-     */
+    /** Only one thread at a time may call this. */
     WasmModule build(List<String> defines, boolean isFirstBuild) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
         options.addAll(shim.compilerOptions());
@@ -73,15 +59,11 @@ final class ModuleBuilder {
                 .link(objects, directory.resolve("code.wasm"), lineProbes);
     }
 
-    /** The location of a line probe, such as {@code mteswap.c:57}. */
     String locationOfLineProbe(int number) {
         return lineProbes.locationOf(number);
     }
 
-    /**
-     * Returns the object files. An error that is the user's fault ends the build at once. A "stub limit", which means
-     * that the stub headers lack something, is reported at the end, with the missing names of all files.
-     */
+    /** The user's own error ends the build at once. A gap in the stubs is reported at the end, for all files. */
     private List<Path> compileUserFiles(List<String> options, boolean isFirstBuild)
             throws SourceException, IOException {
         List<Path> objects = new ArrayList<>();
@@ -105,11 +87,10 @@ final class ModuleBuilder {
         return objects;
     }
 
-    /** Compiles the shim's files and the C code behind the probes, {@code lines.c}. Returns the object files. */
     private List<Path> compileSupportFiles(List<String> commonOptions) throws SourceException, IOException {
         // lines.c can be generated only now that the number of probes is known.
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.runtimeSource(coverage.probeCount()));
-        // The shim's files have wrappers that call the user's functions. Tell them which functions exist.
+        // Tell the shim's wrappers which of the user's functions exist.
         List<String> options = new ArrayList<>(commonOptions);
         options.addAll(Shim.macrosDescribing(sources.functionSignatures()));
         List<String> supportFiles = new ArrayList<>(shim.supportFiles());

@@ -16,18 +16,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Links the user's compiled kernel C files and pagetwin's supporting C files into a WebAssembly module. A function that
- * no object file defines becomes an import, which pagetwin must implement in Java. If an import has no implementation,
- * the link fails with one message that lists all the {@link BuildProblems}.
- */
+/** Links the module. An undefined function becomes an import, and is an error unless Java implements it. */
 final class ModuleLinker {
     /** The import through which the C code reports, for coverage, that a basic block has run. */
     static final String COVERAGE_IMPORT = "pt_called";
 
     /**
-     * The linker options that export the symbols which {@link WasmInstance} reads. The {@code pt_} variables track the
-     * execution of source lines. The other two symbols are the bounds of the global variables.
+     * The symbols that {@link WasmInstance} reads: {@code pt_} variables track source lines, and the others bound the
+     * globals.
      */
     private static final List<String> EXPORTS = List.of(
             "--export=pt_steps",
@@ -36,24 +32,17 @@ final class ModuleLinker {
             "--export=__data_end",
             "--export=__global_base");
 
-    /** The linker's error for an undefined symbol. The group is the symbol. */
     private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
 
-    /** The linker's error for a function that has two different signatures. The group is the function. */
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     private final Clang clang;
 
-    /** The stand-in for the rest of the kernel. It knows which imports Java implements. */
     private final Shim shim;
 
     private final UserSources sources;
 
-    /**
-     * Null if each of the user's files has compiled as a whole. Otherwise this is the compiler's error, and pagetwin
-     * has compiled only the functions that it needs from that file. The error is reported if one of the other functions
-     * is needed after all.
-     */
+    /** Why only the needed functions of a file were compiled, or null. Reported if another one is needed after all. */
     private final @Nullable SourceException wholeFileError;
 
     ModuleLinker(Clang clang, Shim shim, UserSources sources, @Nullable SourceException wholeFileError) {
@@ -63,7 +52,6 @@ final class ModuleLinker {
         this.wholeFileError = wholeFileError;
     }
 
-    /** Links the objects. Throws an error that lists every name which neither the objects nor Java define. */
     WasmModule link(List<Path> objects, Path module, LineProbes lineProbes) throws SourceException, IOException {
         List<String> options = linkerOptions();
         BuildProblems problems = sources.problemsWithSignatures();
@@ -86,8 +74,7 @@ final class ModuleLinker {
 
     private List<String> linkerOptions() {
         List<String> options = new ArrayList<>(EXPORTS);
-        // The linker drops a function that nothing calls, and with it the undefined names that it uses. We want to
-        // report those names too, and an export keeps the function.
+        // The linker drops an uncalled function with the undefined names that it uses. An export keeps it.
         for (String name : uncallableFunctions()) {
             options.add("--export-if-defined=" + name);
         }
@@ -103,11 +90,7 @@ final class ModuleLinker {
                 .keySet();
     }
 
-    /**
-     * Links again with errors ignored, because the linker's first error hides further missing names. The first retry
-     * tolerates mismatched signatures. If it fails, a second retry also tolerates undefined variables. The resulting
-     * module is never run.
-     */
+    /** Links again with errors ignored, because the first error hides further missing names. The module never runs. */
     private void linkToFindMore(List<Path> objects, List<String> options, Path module, BuildProblems problems)
             throws SourceException {
         List<String> lenient = new ArrayList<>(options);
@@ -121,7 +104,6 @@ final class ModuleLinker {
         }
     }
 
-    /** Adds the undefined symbols and mismatched signatures in the linker's output to {@code problems}. */
     private void addLinkerErrors(SourceException failure, BuildProblems problems) {
         for (String line : failure.lines()) {
             Matcher undefined = UNDEFINED.matcher(line);
@@ -142,7 +124,6 @@ final class ModuleLinker {
         }
     }
 
-    /** Reports each function that the module imports but Java does not implement. */
     private void addUnknownImports(WasmModule code, BuildProblems problems) throws SourceException {
         for (String name : code.importNames()) {
             if (shim.knownImports().contains(name) || name.equals(COVERAGE_IMPORT)) {
@@ -164,8 +145,8 @@ final class ModuleLinker {
     }
 
     /**
-     * Throws if an undefined function shows that the user's files lack a hook. For example, pagetwin calls {@code
-     * mte_save_tags} if they have no {@code arch_prepare_to_swap}. If they lack that too, the error names both.
+     * For example, if the files lack {@code arch_prepare_to_swap} and its fallback {@code mte_save_tags}, the error
+     * names both.
      */
     private void rejectMissingHook(String undefinedFunction) throws SourceException {
         String hook = EntryPoints.HOOK_BY_FALLBACK.get(undefinedFunction);

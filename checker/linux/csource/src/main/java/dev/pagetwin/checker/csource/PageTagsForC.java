@@ -10,40 +10,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 
 /**
- * Lets the user's C code, which runs in a {@link TagSandbox}, read, write and lock the MTE tags of the model's pages.
- *
- * <p>A page of the model may have only a few granules (the units that carry one tag), but the C code sees a page of
- * full size. Each granule of the model then stands for several granules in C. {@link TagScaling} converts between the
- * two.
- *
- * <p>This class also holds the tags of two <em>scratch pages</em>, which are not in the model. The checker uses them to
- * reach the tags that the C code has saved for a swap slot:
- *
- * <ul>
- *   <li>To set a slot's saved tags, it has the C code save the <em>fill page</em>, {@link HookFolio#FILL_PFN}.
- *   <li>To read them, it has the C code restore them to the <em>peek page</em>, {@link HookFolio#PEEK_PFN}.
- * </ul>
+ * Lets the C code read, write and lock the tags of the model's pages, scaled to full size by {@link TagScaling}. Also
+ * holds the tags of {@link HookFolio}'s scratch pages.
  */
 final class PageTagsForC {
-    /** The size of a 4K page's tags, in bytes. Kernel code expects pages of at least 4K. */
+    /** In bytes, for a 4K page. Kernel code expects no smaller pages. */
     static final int MIN_TAG_BYTES = 128;
 
-    /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
 
-    /** A buffer for the tags of one page of the model. */
     private final byte[] modelTags;
 
-    /** A buffer for the tags of one page as the C code sees it. */
     private final byte[] fullPageTags;
 
-    /** The tags of the fill page. */
     private final byte[] fillTags;
 
-    /** The tags of the peek page. */
     private final byte[] peekedTags;
 
-    /** Whether the C code has restored tags to the peek page since {@link #beginPeek}. */
     private boolean peekFoundTags;
 
     /** Pages for which {@link #tryLock} has succeeded, and whose PG_mte_tagged has not been set since. */
@@ -57,14 +40,12 @@ final class PageTagsForC {
         this.fullPageTags = new byte[fullPageTagBytes(env.geometry())];
     }
 
-    /** The size of one page's tags as the C code sees them, in bytes. */
     static int fullPageTagBytes(Geometry geometry) {
         return Math.max(MIN_TAG_BYTES, geometry.tagBytes());
     }
 
     // ---- tags
 
-    /** Copies a page's tags to the C buffer at address {@code to}. */
     void readTags(Memory memory, int pfn, int to) {
         if (pfn == HookFolio.FILL_PFN) {
             System.arraycopy(fillTags, 0, modelTags, 0, modelTags.length);
@@ -75,12 +56,9 @@ final class PageTagsForC {
         memory.write(to, fullPageTags, 0, fullPageTags.length);
     }
 
-    /**
-     * Sets a page's tags from the C buffer at address {@code from}. All granules in C that stand for one granule of the
-     * model must have the same tag, or the C code has corrupted them.
-     */
+    /** All granules in C that stand for one of the model must have the same tag, or the C code has corrupted them. */
     void writeTags(Memory memory, int pfn, int from) {
-        // Shrink the tags to the model's size and expand them again. Only consistent tags survive that unchanged.
+        // Only consistent tags survive shrinking and expanding unchanged.
         byte[] restored = memory.readBytes(from, fullPageTags.length);
         TagScaling.shrink(restored, modelTags, env.geometry().granules());
         TagScaling.expand(modelTags, env.geometry().granules(), fullPageTags);
@@ -95,7 +73,7 @@ final class PageTagsForC {
         }
     }
 
-    /** Sets all tags of a page to 0. For the peek page, that does not count as a restore of saved tags. */
+    /** Zeroing the peek page does not count as a restore of saved tags. */
     void zeroTags(int pfn) {
         if (pfn == HookFolio.PEEK_PFN) {
             Arrays.fill(peekedTags, (byte) 0);
@@ -106,7 +84,6 @@ final class PageTagsForC {
 
     // ---- PG_mte_lock and PG_mte_tagged
 
-    /** Tries to take a page's {@code PG_mte_lock}, and returns whether that succeeded. */
     boolean tryLock(int pfn) {
         if (pfn == HookFolio.PEEK_PFN) {
             return true; // the peek page has no flags, and must accept every restore
@@ -118,7 +95,6 @@ final class PageTagsForC {
         return taken;
     }
 
-    /** Sets a page's {@code PG_mte_tagged}. */
     void setTagged(int pfn) {
         if (pfn != HookFolio.PEEK_PFN) {
             tagLockedPages.clear(pfn);
@@ -144,7 +120,7 @@ final class PageTagsForC {
         peekFoundTags = false;
     }
 
-    /** The tags that were restored to the peek page since {@link #beginPeek}, or null if none were. */
+    /** Null if no tags were restored to the peek page since {@code beginPeek}. */
     byte @Nullable [] peekedTags() {
         return peekFoundTags ? peekedTags.clone() : null;
     }

@@ -23,21 +23,13 @@ import java.util.Random;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's C code that keeps the tags of swapped-out pages, as {@link StoreInC} does, but with smaller
- * snapshots.
- *
- * <p>A search takes snapshots so that it can return to earlier states. The superclass copies the whole C heap. This
- * class records only the saved tags of each swap slot. To load a snapshot, it resets the C code and has it save each
- * slot's tags again. Such snapshots allow symmetry reduction: the search treats states as equal if they differ only in
- * the numbering of slots.
- *
- * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that before the
- * search, and {@link #save} checks it again for every snapshot.
+ * A {@link StoreInC} whose snapshot has only each slot's saved tags, which allows symmetry reduction. A load resets the
+ * C code and has it save them again. That is sound only if they determine all C state, which {@link #passesTrial} tests
+ * before the search, and {@link #save} for every snapshot.
  */
 final class PerSlotStoreInC extends StoreInC {
     private static final int TRIAL_STEPS = 300;
 
-    /** The predefined test configuration from which the trial takes its numbers of processes, pages and slots. */
     private static final String TRIAL_PRESET = "fork+swapoff";
 
     /** The snapshot of the current state, or null if the state has changed since the last snapshot. */
@@ -47,19 +39,17 @@ final class PerSlotStoreInC extends StoreInC {
         super(compiler);
     }
 
-    /** Runs a short random test of whether the C state can always be rebuilt from the saved tags of each slot. */
     static boolean passesTrial(SourceCompiler compiler) {
         Bounds bounds = Presets.presetOrFamily(TRIAL_PRESET).get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
-        // Run the specification beside the Java implementation, with the C code as its tag store.
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, RunObserver.NONE);
         Random random = new Random(1);
         for (int i = 0; i < TRIAL_STEPS; i++) {
             List<Op> enabled = Ops.enabled(twin.machine());
             Divergence divergence = twin.step(enabled.get(random.nextInt(enabled.size())));
             if (divergence != null) {
-                // The C code has a bug, which ends the trial early. Reporting bugs is not the trial's job, and every
-                // state so far could be rebuilt. So only a crash fails the trial.
+                // Reporting bugs is not the trial's job, and every state so far could be rebuilt, so only a crash fails
+                // it.
                 return divergence.failure() != FailureClass.CRASH;
             }
             if (!store.canRebuildFromSavedTags()) {
@@ -74,7 +64,7 @@ final class PerSlotStoreInC extends StoreInC {
         cachedSnapshot = null;
     }
 
-    /** The saved tags of each slot, indexed by slot. A slot without saved tags has null. */
+    /** A slot without saved tags has null. */
     private List<byte @Nullable []> allSavedTags() {
         List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
@@ -83,7 +73,7 @@ final class PerSlotStoreInC extends StoreInC {
         return savedTags;
     }
 
-    /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
+    /** Leaves the state as it was. */
     private boolean canRebuildFromSavedTags() {
         long[] actualState = cFunctions().latestSnapshot();
         try {
@@ -151,7 +141,6 @@ final class PerSlotStoreInC extends StoreInC {
         return savedTags;
     }
 
-    /** The size of one slot's tags, rounded up to whole longs. */
     private int paddedTagBytes() {
         int longs = Math.ceilDiv(env().geometry().tagBytes(), Long.BYTES);
         return longs * Long.BYTES;

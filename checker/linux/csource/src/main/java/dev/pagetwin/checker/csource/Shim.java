@@ -7,17 +7,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The environment that lets one kind of kernel file compile and run without the rest of the kernel.
- *
- * <p>A shim has stub headers that replace the kernel's. It also has small C wrappers, in {@code exports.c}, through
- * which Java calls the file's functions. These files are resources, in a directory named after the shim. {@link
- * #forFileDefining} picks the shim for a kernel file by the functions that the file defines.
+ * What one kind of kernel file needs to run alone: stub headers, and the wrappers in {@code exports.c} through which
+ * Java calls it. They are resources, in a directory named after the shim.
  */
 enum Shim {
-    /**
-     * arm64's MTE tags, in RAM and in swap: {@code mteswap.c}, {@code copypage.c} and {@code kernel/mte.c}. SPARC's
-     * tags have their own shim, {@link #ADI}.
-     */
+    /** arm64's MTE tags, in RAM and in swap: {@code mteswap.c}, {@code copypage.c} and {@code kernel/mte.c}. */
     TAGS(
             /* supportFiles= */ List.of("exports.c", "xarray.c"),
             /* entryPoints= */ List.of(
@@ -43,8 +37,7 @@ enum Shim {
                     "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
                     "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
             /* compilerOptions= */ List.of(
-                    // Keep the compiler from storing data below the stack pointer (in the "red zone"). Any access to a
-                    // PTE may run a simulated second CPU, whose C code uses the same stack and would overwrite it.
+                    // No red zone: a PTE access may run a simulated second CPU, whose C code uses the same stack.
                     "-mno-red-zone",
                     "-DCONFIG_ARM64_HW_AFDBM",
                     "-DCONFIG_PGTABLE_LEVELS=4",
@@ -84,17 +77,15 @@ enum Shim {
         this.compilerOptions = compilerOptions;
     }
 
-    /** The shim's own C files, which are compiled together with the kernel's files. */
     List<String> supportFiles() {
         return supportFiles;
     }
 
-    /** Some of the kernel functions that pagetwin calls. A file that defines one of them selects this shim. */
+    /** A file that defines one of these functions selects this shim. */
     List<String> entryPoints() {
         return entryPoints;
     }
 
-    /** The names of the functions that the C code may import from Java. */
     Set<String> knownImports() {
         return knownImports;
     }
@@ -104,12 +95,10 @@ enum Shim {
         return treeHeaders;
     }
 
-    /** Compiler options, mostly the macros of the kernel's configuration. */
     List<String> compilerOptions() {
         return compilerOptions;
     }
 
-    /** The shim for a file that defines these functions, or null. */
     static @Nullable Shim forFileDefining(Set<String> functions) {
         for (Shim shim : values()) {
             if (shim.entryPoints.stream().anyMatch(functions::contains)) {
@@ -120,8 +109,7 @@ enum Shim {
     }
 
     /**
-     * Returns the compiler defines that tell the wrappers in {@code exports.c} which functions the kernel's files
-     * define. Signatures differ between kernel versions, so some defines tell the signature too.
+     * The defines that describe the kernel's functions to {@code exports.c}, since they differ between versions.
      *
      * <ul>
      *   <li>{@code HAS_name}: the function {@code name} is defined.
@@ -130,8 +118,6 @@ enum Shim {
      *   <li>{@code OLD_mte_sync_tags}: {@code mte_sync_tags} takes the old PTE as well as the new PTE.
      *   <li>{@code SINGLE_mte_sync_tags}: {@code mte_sync_tags} takes just one PTE, and no count of pages.
      * </ul>
-     *
-     * @param functions the signatures of the defined functions, by name
      */
     static List<String> macrosDescribing(Map<String, String> functions) {
         List<String> options = new ArrayList<>();
@@ -159,7 +145,6 @@ enum Shim {
         return name.startsWith("arch_") && TAGS.entryPoints.contains(name);
     }
 
-    /** Whether this signature of {@code mte_sync_tags} takes the old PTE as well as the new PTE. */
     static boolean hasOldPteArgument(String signature) {
         return EntryPoints.parameterTypes(signature).equals("pte_t, pte_t");
     }

@@ -18,35 +18,21 @@ import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * Compiles the user's kernel C files to WebAssembly, and creates sandboxes that run them. One compiler handles one kind
- * of file, such as arm64's tag code. A {@link Shim} supplies the stub headers for that kind.
- *
- * <p>The sizes of the simulated machine, such as its page size, reach the C code as compiler defines. So each list of
- * defines needs a WebAssembly module of its own. {@link ModuleBuilder} builds these modules, and this class caches
- * them. Nothing is written to the kernel tree.
- *
- * <p>The compiled code reports what it runs, in two ways. It reports basic blocks to {@link SourceCoverage}, which
- * finds untested code. On request it also reports single lines, which help to explain a failure: see {@link
- * #traceLinesInto}.
+ * Compiles the user's C files of one {@link Shim} to WebAssembly, and creates sandboxes for them. The machine's sizes
+ * are compiler defines, so each list of defines has its own cached module. Writes nothing to the kernel tree.
  */
 final class SourceCompiler {
     private final SourceCoverage coverage;
     private final UserSources sources;
     private final ModuleBuilder builder;
 
-    /** The compiled module for each list of defines. */
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
 
-    /** The set in which this thread's new sandboxes record the lines that they run. See {@link #traceLinesInto}. */
     private final ScopedValue<BitSet> lineTrace = ScopedValue.newInstance();
 
     /**
-     * Prepares to compile.
-     *
-     * @param directory a private build directory that outlives this compiler
-     * @param sourceFiles the kernel files and any new headers
-     * @param includes extra headers from the user, which define names that the stub headers lack
-     * @param trees the kernel trees to search, in order, for headers that the shim needs
+     * {@code directory} is private, and outlives this compiler. {@code trees} are searched in order for the shim's
+     * headers.
      */
     SourceCompiler(
             Clang clang,
@@ -62,19 +48,12 @@ final class SourceCompiler {
         this.builder = new ModuleBuilder(clang, shim, directory, sources, coverage);
     }
 
-    /**
-     * Compiles and caches a first module, so that errors in the user's files show before any test runs.
-     *
-     * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
-     */
+    /** Shows errors in the user's files before any test runs. */
     void compileFirstModule(List<String> defines) throws SourceException, IOException {
         modules.put(defines, compileModule(defines));
     }
 
-    /**
-     * The module for these defines, compiled on demand. {@link #compileFirstModule} must already have succeeded once,
-     * so no error is expected.
-     */
+    /** Compiles on demand. {@link #compileFirstModule} must have succeeded, so no error is expected. */
     WasmModule module(List<String> defines) {
         return modules.computeIfAbsent(defines, key -> {
             try {
@@ -89,13 +68,7 @@ final class SourceCompiler {
         return builder.build(defines, /* isFirstBuild= */ modules.isEmpty());
     }
 
-    /**
-     * Creates a sandbox that runs the module for these defines. The sandbox records the lines that it executes if
-     * {@link #traceLinesInto} is active on this thread.
-     *
-     * @param wasmPages the size of its memory, in WebAssembly's pages of 64 KB
-     * @param importHandlers the Java implementations of the functions that the C code imports, by name
-     */
+    /** {@code wasmPages} is the size of its memory, in pages of 64 KB. */
     WasmInstance newSandbox(
             List<String> defines,
             int wasmPages,
@@ -110,12 +83,11 @@ final class SourceCompiler {
         return sandbox;
     }
 
-    /** Runs {@code action}. The sandboxes that it creates on this thread record the lines that they run. */
+    /** The sandboxes that {@code action} creates on this thread record the lines that they run. */
     void traceLinesInto(BitSet executedLines, Runnable action) {
         ScopedValue.where(lineTrace, executedLines).run(action);
     }
 
-    /** The location and source text of the line that has bit {@code number} in the set of {@link #traceLinesInto}. */
     String describeLine(int number) {
         return sources.withSourceText(builder.locationOfLineProbe(number));
     }
@@ -124,7 +96,6 @@ final class SourceCompiler {
         return coverage;
     }
 
-    /** Whether the C code uses a trylock: a call that fails if the lock is held, and does not wait. */
     boolean triesLocks() {
         return sources.hasTrylock();
     }
@@ -134,7 +105,6 @@ final class SourceCompiler {
         return sources.functionSignatures();
     }
 
-    /** Passes the basic blocks that one sandbox runs to {@link SourceCoverage}. */
     private static final class BlockRecorder {
         /** Tells the C code that it need not report this block again. */
         private static final long RECORDED = 1;
@@ -154,7 +124,7 @@ final class SourceCompiler {
         }
 
         long onBlockRun(int block) {
-            // Sometimes the checker calls the C code only to inspect its state. Such calls do not count for coverage.
+            // A call that only inspects the state does not count for coverage.
             if (sandbox != null && sandbox.isInspecting()) {
                 return NOT_RECORDED;
             }

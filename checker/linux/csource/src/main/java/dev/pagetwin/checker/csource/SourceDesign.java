@@ -28,38 +28,25 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lets pagetwin test the kernel's own C files, by presenting them as a {@link Design}: a variant of the Java
- * implementation.
- *
- * <p>The files are compiled to WebAssembly. Their functions replace the matching parts of the <em>reference</em>, which
- * is the unmodified Java implementation. There are three kinds of file: arm64's memory tags, arm64's contpte page
- * tables, and SPARC's ADI tags. Each kind has its own stub headers (a {@link Shim}) and its own compiler.
- *
- * <p>With a patch, the files are compiled twice. This design runs the patched code. A second design, the <em>base</em>,
- * runs the unpatched code, and shows whether a failure is the patch's fault.
+ * The kernel's own C files as a {@link Design}: compiled to WebAssembly, they replace the matching parts of the
+ * reference. With a patch, a second design, the base, shows whether a failure is the patch's fault.
  */
 public final class SourceDesign implements Design {
-    /**
-     * A tag store in C is not run on machines with more swap slots than this. That would be too slow: after every call,
-     * the checker copies the whole C heap and reads each slot's tags.
-     */
+    /** With more slots a C tag store is too slow: after every call, the checker copies its heap and reads each slot. */
     private static final int MAX_SLOTS = 4096;
 
-    /** Nor is it run on machines that can have more pages than this in swap at once. */
+    /** A C tag store is not run on machines that can have more pages in swap at once. */
     private static final int MAX_PAGES_IN_SWAP = 300;
 
-    /** A granule is the part of a page that has one tag, and a byte holds two tags. */
     private static final int GRANULES_OF_4K_PAGE = 2 * PageTagsForC.MIN_TAG_BYTES;
 
-    /** Which code for memory tags the C files have. Page table code is independent of this. */
+    /** Which code for memory tags the C files have. */
     private enum TagCode {
-        /** The files have only page table code. */
         NONE,
         /** arm64's functions for pages in RAM, such as {@code copy_highpage}. The reference handles swap. */
         MTE_RAM_ONLY,
         /** arm64's tag store, which keeps the tags of swapped-out pages, and perhaps the functions for RAM too. */
         MTE_STORE,
-        /** SPARC's tag store. */
         ADI_STORE;
 
         static TagCode of(Map<Shim, SourceCompiler> compilers) {
@@ -76,32 +63,26 @@ public final class SourceDesign implements Design {
 
     private final String name;
 
-    /** A compiler for each kind of file that the user has given. */
     private final Map<Shim, SourceCompiler> compilers;
 
     private final TagCode tagCode;
     private final SourceCoverage coverage;
 
-    /** Whether leaked memory fails a run. False in the result of {@link #ignoringLeaks}. */
     private final boolean reportsLeaks;
 
     /** The same files without the patch; null if there is no patch, or if the patch adds all of them. */
     private final @Nullable SourceDesign base;
 
-    /** Finds and remembers the failures that the base has too; null if there is no base. */
     private final @Nullable InheritedFailures inheritedFailures;
 
-    /** Whether the saved tags of each slot are the C code's whole state. */
     private enum SavesBySlot {
         NOT_TESTED_YET,
         YES,
         NO
     }
 
-    /** Set by the first call of {@link #addsOnlyTagsPerSlot}. */
     private volatile SavesBySlot savesBySlot = SavesBySlot.NOT_TESTED_YET;
 
-    /** The cached result of {@link #cpus()}; null until that method is first called. */
     private volatile @Nullable List<Cpu> cpus;
 
     SourceDesign(
@@ -125,31 +106,23 @@ public final class SourceDesign implements Design {
     }
 
     /**
-     * The input to compile.
+     * {@code files} are relative to the working directory or the tree, and the patch may add them.
      *
-     * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the kernel tree. A
-     *     file need not exist yet if the patch adds it
      * @param linux the kernel tree that supplies headers, or null for the tree that contains the first file
      * @param patch takes a kernel tree, and returns the new text (ISO 8859-1) of each file that the patch changes, by
      *     path. Null if there is no patch
-     * @param includes extra headers from the user, which define names that the stub headers lack
      */
     public record Request(
             List<Path> files,
             @Nullable Path linux,
             @Nullable Function<Path, Map<String, String>> patch,
             List<Path> includes) {
-        /** A request without extra headers. */
         public Request(List<Path> files, @Nullable Path linux, @Nullable Function<Path, Map<String, String>> patch) {
             this(files, linux, patch, List.of());
         }
     }
 
-    /**
-     * Compiles the files.
-     *
-     * @throws SourceException on a compiler error or an undefined function
-     */
+    /** @throws SourceException on a compiler error or an undefined function */
     public static SourceDesign of(Request request) throws SourceException {
         try {
             return SourceDesignBuilder.build(request);
@@ -162,7 +135,6 @@ public final class SourceDesign implements Design {
         return compilers.containsKey(Shim.TABLES);
     }
 
-    /** The compiler for a kind of file that the user is known to have given. */
     private SourceCompiler compilerFor(Shim shim) {
         SourceCompiler compiler = compilers.get(shim);
         if (compiler == null) {
@@ -179,9 +151,8 @@ public final class SourceDesign implements Design {
     }
 
     /**
-     * Adjusts the specification's options to the C code. SPARC saves a page's tags at unmap, and clears the tags of
-     * every page that it zeroes ({@code scrub}). arm64 saves tags at writeback, and does not scrub. For SPARC, the
-     * options that concern only arm64, such as the CPU model, go back to their defaults.
+     * SPARC saves tags at unmap and scrubs them when it zeroes a page. arm64 saves at writeback and does not scrub. For
+     * SPARC, the options of arm64 go back to their defaults.
      */
     @Override
     public Profile adaptProfile(Profile profile) {
@@ -192,7 +163,6 @@ public final class SourceDesign implements Design {
         };
     }
 
-    /** Why this design cannot run on a simulated machine of this size, or null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         // Each page size above 4K needs a compilation of its own, so only powers of two are run.
@@ -221,7 +191,6 @@ public final class SourceDesign implements Design {
         return bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP;
     }
 
-    /** The CPU models to test on. Only page table code in C can need more than the default. */
     @Override
     public List<Cpu> cpus() {
         List<Cpu> result = cpus;
@@ -232,7 +201,7 @@ public final class SourceDesign implements Design {
         return result;
     }
 
-    /** Whether the C code has a trylock. Some steps are then also run with the lock held by another task. */
+    /** If so, some steps also run with the lock held by another task. */
     @Override
     public boolean triesLocks() {
         return compilers.values().stream().anyMatch(SourceCompiler::triesLocks);
@@ -243,22 +212,19 @@ public final class SourceDesign implements Design {
         return 10; // a step takes roughly ten times as long as a step of the reference
     }
 
-    /** Always true: the C files replace only architecture code. All core mm code is the reference's. */
+    /** The C files replace only architecture code. */
     @Override
     public boolean hasOnlyArchHooks() {
         return true;
     }
 
-    /**
-     * True unless there is page table code. For this question, the functions for tags in RAM, such as {@code
-     * copy_highpage}, count as part of the tag store.
-     */
+    /** Here the functions for tags in RAM, such as {@code copy_highpage}, count as part of the tag store. */
     @Override
     public boolean onlyStoresSwapTags() {
         return !hasPageTableCode();
     }
 
-    /** Whether the saved tags of each slot are the C code's whole state. The first call may run a random test. */
+    /** The first call may run a random test. */
     @Override
     public synchronized boolean addsOnlyTagsPerSlot() {
         if (savesBySlot == SavesBySlot.NOT_TESTED_YET) {
@@ -277,10 +243,7 @@ public final class SourceDesign implements Design {
 
     // ---- booting
 
-    /**
-     * Boots the Java reference with the C code plugged in. Each frame starts with nonzero ("stale") tags, which exposes
-     * code that relies on the tags of a new frame being 0.
-     */
+    /** Frames start with nonzero tags, which exposes code that relies on a new frame's tags being 0. */
     @Override
     public Kernel boot(Bounds bounds) {
         Paths paths =
@@ -296,7 +259,6 @@ public final class SourceDesign implements Design {
                 : new PageTables(core.geometry);
     }
 
-    /** The functions through which core mm has the architecture save, restore and copy tags. */
     private ArchHooks newArchHooks(Bounds bounds) {
         return switch (tagCode) {
             case NONE -> Reference.hooksFor(bounds.profile());
@@ -310,8 +272,7 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(compiler).ignoringLeaks();
         }
-        // StoreInC is always correct. PerSlotStoreInC has smaller snapshots, but is correct only for some C code. A
-        // search that wants those snapshots calls addsOnlyTagsPerSlot() before it boots the design.
+        // PerSlotStoreInC is correct only for some C code, so a search that wants it calls addsOnlyTagsPerSlot() first.
         return savesBySlot == SavesBySlot.YES ? new PerSlotStoreInC(compiler) : new StoreInC(compiler);
     }
 
@@ -321,18 +282,17 @@ public final class SourceDesign implements Design {
 
     // ---- comparison with the base
 
-    /** The failures so far that also occur without the patch; null if there is no base. */
     public @Nullable InheritedFailures inheritedFailures() {
         return inheritedFailures;
     }
 
-    /** Returns a copy of this design in which leaked memory does not fail a run. The two share their coverage. */
+    /** The copy shares this design's coverage. */
     public SourceDesign ignoringLeaks() {
         SourceDesign baseIgnoringLeaks = base == null ? null : base.ignoringLeaks();
         return new SourceDesign(name, compilers, baseIgnoringLeaks, coverage, /* reportsLeaks= */ false);
     }
 
-    /** Whether {@link InheritedFailures} blames this failure on the base. If so, the failure is remembered. */
+    /** If so, the failure is remembered. */
     @Override
     public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return inheritedFailures != null
@@ -356,7 +316,6 @@ public final class SourceDesign implements Design {
         return new SourceScope(coverage, inheritedFailures);
     }
 
-    /** Explains why the steps {@code ops} fail: names the suspect C lines, and gives the result without the patch. */
     @Override
     public List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();

@@ -19,15 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Compiles the user's kernel C files into a {@link SourceDesign}, which pagetwin can test.
- *
- * <p>With a patch, the files are compiled twice. The unpatched files give a design called the <em>base</em>, which
- * shows whether a failure is the patch's fault. Patched copies give the design to test.
- *
- * <p>The files are compiled against stubs of the kernel's headers. Each kind of file, such as tag code or page table
- * code, has its own stubs: a {@link Shim}. The user may add extra headers, which define names that the stubs lack.
- */
+/** Compiles the user's C files into a {@link SourceDesign}: twice, if there is a patch. */
 final class SourceDesignBuilder {
     private SourceDesignBuilder() {}
 
@@ -55,14 +47,10 @@ final class SourceDesignBuilder {
         return compilePatched(files, extraHeaders, treeOrWorkingDirectory, applyPatch, directory);
     }
 
-    /** Resolves a source file, which may be given relative to the kernel tree. */
     private static Path resolveSource(Path file, @Nullable Path tree) {
         return tree == null || Files.exists(file) ? file : tree.resolve(file);
     }
 
-    /**
-     * The top of the kernel tree that contains a file, or null. The top is recognised by a header that all trees have.
-     */
     private static @Nullable Path kernelTreeContaining(Path file) {
         Path directory = file.toAbsolutePath().normalize().getParent();
         while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {
@@ -80,22 +68,17 @@ final class SourceDesignBuilder {
             throws IOException, SourceException {
         Path patchedTree = directory.resolve("patched");
         PatchedSources patch = new PatchedSources(applyPatch.apply(tree), tree, patchedTree);
-        // The base has only the files that exist before the patch.
         List<Path> existing = files.stream().filter(Files::exists).toList();
         SourceDesign base = existing.isEmpty() ? null : compileBase(existing, extraHeaders, tree, directory);
-        // Use the patched copy of each file that the patch changes, and add the files that it creates.
         List<Path> patchedFiles =
                 new ArrayList<>(files.stream().map(patch::patchedCopyOrOriginal).toList());
         patchedFiles.addAll(patch.addedFiles(patchedFiles));
-        // patchedTree has only the files that the patch touches. The original tree supplies the others.
+        // patchedTree has only the files that the patch touches.
         List<Path> headerSearchPath = List.of(patchedTree, tree);
         return compile(patchedFiles, extraHeaders, headerSearchPath, directory.resolve("after"), base, patch.changes());
     }
 
-    /**
-     * Compiles the unpatched files. The user's extra headers were written for the patched files, and may define names
-     * that the unpatched files define too. So if the compilation fails, it is tried again without those headers.
-     */
+    /** Retries without the extra headers, which were written for the patched files, and may clash with the base. */
     private static SourceDesign compileBase(List<Path> files, List<Path> extraHeaders, Path tree, Path directory)
             throws IOException, SourceException {
         try {
@@ -116,13 +99,6 @@ final class SourceDesignBuilder {
         return compile(files, extraHeaders, headerSearchPath, directory, /* base= */ null, /* changes= */ List.of());
     }
 
-    /**
-     * Compiles one version of the files, patched or not.
-     *
-     * @param headerSearchPath the directories to search, in order, for the kernel headers that a shim needs
-     * @param directory where to build
-     * @param changes what the patch changes in the files; empty for unpatched files
-     */
     private static SourceDesign compile(
             List<Path> files,
             List<Path> extraHeaders,
@@ -150,10 +126,7 @@ final class SourceDesignBuilder {
         return new SourceDesign(nameFor(files), compilers, base, coverage);
     }
 
-    /**
-     * Groups the files by the shim that they need. A shim is chosen by the functions in the file that Java can call. A
-     * file without such a function is a helper, and joins the first group.
-     */
+    /** A file without an entry point is a helper, and joins the first group. */
     private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
         Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
         List<Path> helpers = new ArrayList<>();
@@ -181,8 +154,7 @@ final class SourceDesignBuilder {
     }
 
     /**
-     * Names the design after its C files, as in {@code mteswap.c-copypage.c}. Everything but letters, digits and dots
-     * becomes a dash, so that the name can be written in a counterexample file.
+     * For example {@code mteswap.c-copypage.c}. Other characters become dashes, so that a counterexample can record it.
      */
     private static String nameFor(List<Path> files) {
         return files.stream()
@@ -193,7 +165,6 @@ final class SourceDesignBuilder {
                 .collect(Collectors.joining("-"));
     }
 
-    /** Deletes a temporary directory, ignoring errors. */
     private static void delete(Path directory) {
         try (Stream<Path> paths = Files.walk(directory)) {
             paths.sorted(Comparator.reverseOrder())

@@ -14,32 +14,23 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's C code as the tag store, which keeps the MTE tags of swapped-out pages.
- *
- * <p>This class forwards the hooks for swap, such as {@code arch_prepare_to_swap}, to the C code through {@link
- * TagCalls}. It also forwards {@code copy_highpage} and {@code mte_sync_tags}, if the C files define them. All other
- * hooks for pages in RAM run in Java, in the superclass.
- *
- * <p>If a C hook takes only one page, this class calls it for each page of a large folio. That loop is then pagetwin's
- * and not the user's, and the test report says so in a note (a {@link Substitution}). The exception is {@code
- * arch_prepare_to_swap}, which is always called once per folio.
+ * Runs the user's C code as the MTE tag store, and its {@code copy_highpage} and {@code mte_sync_tags} if it has them.
+ * A hook that takes one page is called for each page of a folio, which the report notes as a {@link Substitution}. The
+ * exception is {@code arch_prepare_to_swap}, which is always called once per folio.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
 
-    /** Whether one call of the C code saves the tags of a whole folio. */
     private final boolean savesFolios;
 
-    /** Whether one call restores a whole folio. */
     private final boolean restoresFolios;
 
-    /** The sandbox with the C code. It is created on first use, when the model's size is known. */
+    /** Created on first use, when the model's size is known. */
     private @MonotonicNonNull TagCalls cFunctions;
 
     /** Replaced by a cache of the right size when {@link #cFunctions} is created. */
     private SavedTagsCache cache = new SavedTagsCache(/* slots= */ 0);
 
-    /** Whether leaked memory or tags fail a run. See {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
 
     StoreInC(SourceCompiler compiler) {
@@ -64,7 +55,7 @@ class StoreInC extends Mte {
                 || compiler.functionSignatures().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
-    /** The user's C functions. Call {@link #invalidateCaches} along with any that may change saved tags. */
+    /** Call {@link #invalidateCaches} along with any function that may change saved tags. */
     final TagCalls cFunctions() {
         TagCalls functions = cFunctions;
         if (functions == null) {
@@ -78,13 +69,12 @@ class StoreInC extends Mte {
         return functions;
     }
 
-    /** Forgets everything that was read from the C state. Call this whenever that state may change. */
+    /** Call this whenever the C state may change. */
     final void invalidateCaches() {
         cache.clear();
         onStateChanged();
     }
 
-    /** Lets a subclass invalidate its own caches. */
     void onStateChanged() {}
 
     // ---- arch hooks
@@ -152,7 +142,6 @@ class StoreInC extends Mte {
         }
     }
 
-    /** Runs the C code's {@code mte_sync_tags} for a PTE that is being set, or else the Java version. */
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
         if (!cFunctions().syncTagsIfDefined(mm, va, newPte)) {
@@ -162,7 +151,7 @@ class StoreInC extends Mte {
 
     // ---- state inspection
 
-    /** The slot's saved tags, packed two to a byte. Null if the C code has none for the slot. */
+    /** Packed two to a byte. Null if the C code has none for the slot. */
     final byte @Nullable [] savedTags(@SlotNo int slot) {
         TagCalls functions = cFunctions();
         if (!cache.contains(slot)) {
@@ -171,10 +160,7 @@ class StoreInC extends Mte {
         return cache.get(slot);
     }
 
-    /**
-     * Tells the checker which tags a swap-in of the slot would restore: writes them to {@code out}, one to a byte.
-     * Returns false if the C code has saved none.
-     */
+    /** Writes one tag per byte. Returns false if the C code has saved none. */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         byte[] tags = savedTags(slot);
@@ -193,7 +179,7 @@ class StoreInC extends Mte {
         }
     }
 
-    /** Makes this store ignore leaked memory and tags, and returns it. Call this before any hook has run. */
+    /** Call this before any hook has run. */
     StoreInC ignoringLeaks() {
         reportsLeaks = false;
         return this;
@@ -210,7 +196,6 @@ class StoreInC extends Mte {
         return true;
     }
 
-    /** A snapshot of the entire C state. */
     @Override
     public long[] save() {
         return cFunctions().latestSnapshot();
@@ -222,7 +207,7 @@ class StoreInC extends Mte {
         cFunctions().load(saved);
     }
 
-    /** Remembers the answers of {@link TagCalls#peekSavedTags}. An answer of null (no saved tags) is remembered too. */
+    /** Remembers the answers of {@link TagCalls#peekSavedTags}, including null. */
     private static final class SavedTagsCache {
         private final byte[] @Nullable [] tagsBySlot;
         private final boolean[] isCached;

@@ -9,23 +9,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides who is to blame for a compiler error in the user's kernel C file: the user, or pagetwin.
- *
- * <p>pagetwin compiles the file against small stub headers, in place of the kernel's. If the stubs lack something that
- * the file uses, the error is a <em>stub limit</em>: the verdict is then INCONCLUSIVE. Only the first error is judged,
- * since the others may follow from it. These errors count as stub limits:
- *
- * <ul>
- *   <li>a missing member of a struct that the user's file does not define;
- *   <li>an undeclared type or global;
- *   <li>any error in a line that calls a function or macro that neither the stubs nor the file define.
- * </ul>
+ * Tells whether a compiler error is the user's, or a stub limit: something that the stub headers lack, which is
+ * INCONCLUSIVE. Only the first error is judged, since the others may follow from it.
  */
 final class StubLimits {
-    /** A line of clang's output. The groups are the file, the line number and the message. */
     private static final Pattern ERROR = Pattern.compile("(.*):(\\d+):\\d+: (?:fatal )?error: (.*)");
 
-    /** An error about a missing member. The group is the name of the struct or union. */
     private static final Pattern MEMBER = Pattern.compile("no member named '\\w+' in '(?:struct |union )?(\\w+)'");
 
     /**
@@ -34,8 +23,8 @@ final class StubLimits {
     private static final Pattern CALL = Pattern.compile("\\b\\w+_\\w+(?=\\s*\\()");
 
     /**
-     * An error about an undeclared type or global. An identifier counts as a global if it has a capital letter or an
-     * underscore, or is {@code current} or {@code jiffies}. Any other identifier is taken for a local variable.
+     * An identifier is taken for a global if it has a capital or an underscore, or is {@code current} or
+     * {@code jiffies}.
      */
     private static final Pattern UNDECLARED =
             Pattern.compile("unknown type name|incomplete (definition|(element |result )?type)|never completed"
@@ -43,12 +32,10 @@ final class StubLimits {
 
     private StubLimits() {}
 
-    /** Whether a diagnostic is about a type or a global that nothing declares. */
     static boolean isUndeclaredGlobal(String diagnostic) {
         return UNDECLARED.matcher(diagnostic).find();
     }
 
-    /** Returns an exception that reports these diagnostics as a stub limit. */
     static SourceException limitException(List<String> diagnostics) {
         List<String> lines = new ArrayList<>(diagnostics);
         lines.add("INCONCLUSIVE: pagetwin's stub headers lack what this code uses. If it builds in the kernel, this is "
@@ -56,13 +43,6 @@ final class StubLimits {
         return new SourceException(lines, /* limit= */ true);
     }
 
-    /**
-     * Returns the failure marked as a stub limit if the stubs are to blame. Otherwise returns it unchanged.
-     *
-     * @param file the user's file, as diagnostics name it
-     * @param text the contents of that file
-     * @param stubs the text of the stub header
-     */
     static SourceException markIfStubLimit(SourceException failure, String file, String text, String stubs) {
         Set<String> namesInStubs = Set.copyOf(Token.scan(stubs, /* assembly= */ false).stream()
                 .map(Token::text)
@@ -98,15 +78,14 @@ final class StubLimits {
         String macro = "#\\s*define\\s+";
         // "static" alone is not a return type: "static DEFINE_MUTEX(lock)" calls a macro, and does not define it.
         String notJustStatic = "(?!static " + name + ")";
-        String returnType = notJustStatic + "\\w[\\w *]*[ *]"; // words, spaces and asterisks
+        String returnType = notJustStatic + "\\w[\\w *]*[ *]";
         return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b")
                 .matcher(text)
                 .find();
     }
 
     /**
-     * Whether a line calls a name that neither the stubs nor the file define. The name may be a loop macro, as in
-     * <code>for_each_page(p) {</code>. clang then reports only a syntax error, and not the missing name.
+     * For an unknown loop macro, such as {@code for_each_page(p)}, clang reports only a syntax error, and not the name.
      */
     private static boolean callsUnknownName(String text, int lineNumber, Set<String> namesInStubs) {
         String line = text.lines().skip(lineNumber - 1L).findFirst().orElse("");

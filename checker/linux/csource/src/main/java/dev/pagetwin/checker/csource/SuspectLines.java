@@ -16,35 +16,26 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Points to the C lines that probably hold a bug, for the report of a failure.
- *
- * <p>It records the lines that the failing step runs. For comparison, it records the lines that passing steps of the
- * same kind run: if a swap-in has failed, other swap-ins. These passing steps come from earlier in the failing run, and
- * from short random tests. It then lists the lines that only the failing step ran, and the lines that only the failing
- * step skipped.
+ * Lists the C lines that only the failing step ran, or only it skipped, compared with passing steps of its kind from
+ * the same run and from short random tests.
  */
 final class SuspectLines {
     private static final int RANDOM_RUNS = 12;
     private static final int STEPS_PER_RUN = 40;
 
     private final SourceCompiler compiler;
-    /** The implementation under test, which includes the C code. */
     private final Design design;
-    /** The size of the simulated machine. */
     private final Bounds bounds;
-    /** How strictly the implementation is compared with the specification. */
     private final Compare compare;
-    /** The kind of the failing step. Each kind of step is a subclass of {@link Op}. */
     private final Class<?> failingKind;
 
-    /** The numbers of the lines that the current step has run. The sandbox fills this set. */
+    /** The sandbox fills this set. */
     private final BitSet linesOfCurrentStep = new BitSet();
-    /** The lines that the failing step ran. */
+
     private final BitSet linesOfFailingStep = new BitSet();
 
-    /** The lines that at least one passing step of the same kind ran. */
     private final BitSet linesOfSomePassingStep = new BitSet();
-    /** The lines that every passing step of the same kind ran. A step that ran no line does not count. */
+    /** A step that ran no line does not count. */
     private final BitSet linesOfEveryPassingStep = new BitSet();
 
     private boolean hasPassingStep;
@@ -57,16 +48,11 @@ final class SuspectLines {
         this.failingKind = kindOf(last);
     }
 
-    /** The kind of a step. If another CPU races with the step, the step is wrapped in a {@link Raced}: ignore that. */
     private static Class<?> kindOf(Op op) {
         return Raced.withoutRace(op).getClass();
     }
 
-    /**
-     * Returns the part of the report that lists the suspect C lines.
-     *
-     * @param ops the steps of a run that fails at its last step
-     */
+    /** @param ops the steps of a run that fails at its last step */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
         SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.getLast());
         compiler.traceLinesInto(suspects.linesOfCurrentStep, () -> {
@@ -105,7 +91,6 @@ final class SuspectLines {
         }
     }
 
-    /** Records the lines of passing steps in short random tests. */
     private void runRandomTests() {
         Preset allKindsOfStep = new Preset(
                 /* name= */ "any",

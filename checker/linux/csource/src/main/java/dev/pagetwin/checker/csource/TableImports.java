@@ -18,21 +18,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Implements in Java the functions that the kernel's page table code calls: other parts of the kernel, atomic
- * instructions, TLB flushes, and questions about the CPU.
- *
- * <p>That C code runs as WebAssembly, in {@link TablesInC}. WebAssembly calls such outside functions <em>imports</em>.
- * Each import has a handler here, which gets the C arguments as an array. The handler of a void function returns 0.
- *
- * <p>The C code sees the PTEs of all address spaces as one array. The PTE for virtual page {@code va} of address
- * space {@code mm} has the index {@code mm * PTES_PER_MM + va}. {@link ForwardingMemory} forwards each plain access to
- * that array to {@link #read} or {@link #write}.
+ * Implements the imports of the page table code in {@link TablesInC}. A void function returns 0. The C code sees all
+ * PTEs as one array with the index {@code mm * PTES_PER_MM + va}, whose plain accesses go to {@link #read} and
+ * {@link #write}.
  */
 final class TableImports implements ForwardingMemory.ForwardedWords {
-    /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
+    /** Must match pagetwin's C wrappers around the accessors. */
     private static final int PTES_PER_MM = 1 << 16;
 
-    /** The largest number of address spaces. Must match the C wrappers too. */
+    /** Must match the C wrappers too. */
     private static final int MAX_MMS = 64;
 
     /** The C code has 4 KB pages. */
@@ -55,7 +49,6 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         this.coverage = coverage;
     }
 
-    /** The imports that the Java host implements. */
     static Set<String> knownImports() {
         return Set.of(
                 "wrong",
@@ -72,17 +65,14 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
                 "__ubsan_handle_type_mismatch_v1_abort");
     }
 
-    /** The handlers of all imports, by name. */
     Map<String, WasmInstance.ImportHandler> handlers(Frames frames, ArchHooks arch) {
         Map<String, WasmInstance.ImportHandler> handlers = kernelImports(frames, arch);
         handlers.putAll(hardwareImports());
         return handlers;
     }
 
-    /** The imports that stand for other parts of the kernel. */
     private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        // An assertion has failed. The argument is its message.
         handlers.put("wrong", args -> {
             throw new Trap(tables.stringAt(args[0]));
         });
@@ -90,7 +80,7 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", _ -> {
             throw new Trap("NULL pointer dereference");
         });
-        // The C code needs a feature that the model lacks. The argument is a message.
+        // The C code needs a feature that the model lacks.
         handlers.put("unmodelled", args -> {
             throw new Unsupported(tables.stringAt(args[0]));
         });
@@ -104,11 +94,10 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
     }
 
     /**
-     * Does the work of {@code mte_sync_tags}, which initialises the tags of pages that are about to be mapped. The
-     * model does that in its hook {@code setPte}, so this method calls the hook with a made-up PTE for each page.
+     * {@code mte_sync_tags}. The model initialises tags in {@code setPte}, so this calls that with a made-up PTE for
+     * each page.
      */
     private void syncTags(ArchHooks arch, int firstPfn, long count) {
-        // Have the test report say that this work was not done by the user's C code.
         coverage.recordSubstitution(Substitution.TAGS_BEFORE_SET);
         for (int i = 0; i < count; i++) {
             long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
@@ -116,7 +105,6 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         }
     }
 
-    /** The imports that stand for instructions and features of the CPU. */
     private Map<String, WasmInstance.ImportHandler> hardwareImports() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("xchg", args -> {
@@ -128,7 +116,6 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
             return tables.compareAndExchangeRawPte(
                     mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
         });
-        // A TLB flush of a range of pages.
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
             int firstPage = (int) args[1] - FIRST_USER_PAGE;
@@ -141,8 +128,7 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         handlers.put("has_bbml3", _ -> tables.cpu().bbmLevel() >= level3 ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.
         handlers.put("manages_dirty", _ -> tables.cpu().managesDirty() ? 1 : 0);
-        // The C code has asked whether the CPU has a feature. Record that for the coverage report. The arguments are
-        // the calling function, the feature and the answer. The answer is returned unchanged.
+        // The arguments are the calling function, the CPU feature and the answer, which is returned unchanged.
         handlers.put("feature", args -> {
             coverage.recordFeatureTest(tables.stringAt(args[0]), tables.stringAt(args[1]), /* present= */ args[2] != 0);
             return args[2];

@@ -16,20 +16,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs the kernel's own {@code contpte.c} and {@code asm/pgtable.h} on the model's page tables. The C code runs in a
- * WebAssembly sandbox.
- *
- * <p>The superclasses hold the PTEs, and have a Java version of each <em>accessor</em>: a function such as {@code
- * ptep_get} or {@code set_ptes}. This class overrides each accessor to call the C function of the same purpose. In all
- * methods, {@code mm} is the number of an address space, and {@code va} is a virtual page number in it. An accessor
- * whose name ends in {@code All} handles {@code count} consecutive PTEs.
- *
- * <p>The C code has no page tables of its own. {@link TableImports} receives its reads, writes and TLB flushes, and
- * passes them back to this class.
- *
- * <p>Some work is not the accessor's in Linux, but its caller's, such as the TLB flush. The model expects the accessor
- * to include it, so this class adds it. It then calls {@code recordSubstitution}, which tells the user that Java did
- * this work, and not the C code.
+ * Runs the kernel's {@code contpte.c} and {@code asm/pgtable.h} as the accessors of the model's page tables. Some work
+ * that the model expects of an accessor, such as the TLB flush, is its caller's in Linux. This class adds it, and
+ * records a substitution.
  */
 final class TablesInC extends ContpteUnderTest {
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
@@ -55,15 +44,11 @@ final class TablesInC extends ContpteUnderTest {
         inC = new CFunctions(instance);
     }
 
-    /** Compiler defines for contpte blocks of this size. */
     static List<String> defines(int ptesPerBlock) {
         return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(ptesPerBlock));
     }
 
-    /**
-     * The CPUs to test on. The break-before-make rule says that a PTE must be cleared and flushed before its block
-     * changes size. Some CPUs relax that rule. They are included only if the C code asks whether it runs on such a CPU.
-     */
+    /** CPUs that relax break-before-make are included only if the C code asks for that. */
     static List<Cpu> cpus(SourceCompiler compiler) {
         boolean asksForRelaxedRule =
                 compiler.module(defines(REAL_CONT_PTES)).importNames().contains("has_bbml3");
@@ -121,8 +106,7 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        // Linux has two functions for this, and both should be tested. The second needs readThenClear(), which is
-        // safe only if the CPU never sets PTE flags by itself. So the kind of CPU picks the function.
+        // Test both of Linux's functions. readThenClear() is safe only if the CPU never sets PTE flags by itself.
         boolean cpuSetsFlags = cpu().managesDirty();
         long pte = cpuSetsFlags ? inC.getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
         flushAsCaller(mm, va, count);
@@ -130,14 +114,11 @@ final class TablesInC extends ContpteUnderTest {
     }
 
     /**
-     * Implements {@link #getAndClearAll} with {@code clear_full_ptes}. That C function returns nothing, but the model
-     * needs the young and dirty flags of the PTEs. So this method reads the flags first. That is safe only on a CPU
-     * that never sets the flags by itself.
+     * {@code clear_full_ptes} returns nothing, but the model needs the young and dirty flags, so this reads them first.
      */
     private long readThenClear(int mm, @VpnNo int va, int count) {
         coverage.recordSubstitution(Substitution.FLAGS_BEFORE_CLEAR);
-        // Merge the flags of all the PTEs. The first and last go through get(), which adds the flags of their whole
-        // contpte block.
+        // The first and last PTE go through get(), which adds the flags of their whole contpte block.
         long pte = get(mm, va);
         for (int i = va + 1; i < va + count; i++) {
             pte = PteCodec.withFlagsOf(pte, readRawPte(mm, i));
@@ -170,7 +151,6 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        // The C function makes the PTEs old, and answers whether any was young. The superclass checks that answer.
         BooleanSupplier clearYoung = () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0;
         clearYoungAndCheckAnswer(mm, va, count, clearYoung);
     }
@@ -184,7 +164,7 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
-        // Linux derives the new PTE from the old PTE with pte_modify, which keeps PTE_CONT. So copy that bit.
+        // Linux derives the new PTE with pte_modify, which keeps PTE_CONT.
         long pteToCommit = PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte;
         inC.modifyProtCommitPtes.call(mm, va, oldPte, pteToCommit, count);
         flushAsCaller(mm, va, count);
@@ -198,7 +178,6 @@ final class TablesInC extends ContpteUnderTest {
 
     // ---- for TableImports, which cannot call the protected methods of the superclasses
 
-    /** Whether the model's page tables are large enough to have this PTE. */
     boolean hasPte(int mm, int va) {
         int pagesPerMm = vas();
         int pteIndex = at(mm, va);
@@ -223,13 +202,7 @@ final class TablesInC extends ContpteUnderTest {
         return compareAndExchange(mm, va, expected, value);
     }
 
-    /**
-     * Passes a TLB flush of the C code to the model. The part of the range outside the model's small address space is
-     * left out.
-     *
-     * @param local whether only this CPU's TLB is flushed
-     * @param devices whether the TLBs of devices are flushed too
-     */
+    /** Omits the part outside the model's small address space. {@code local} flushes only this CPU's TLB. */
     void flushFromC(int mm, int va, int count, boolean local, boolean devices) {
         int pagesPerMm = vas();
         int first = Math.max(va, 0);
@@ -248,7 +221,6 @@ final class TablesInC extends ContpteUnderTest {
         return instance.memory().readCString((int) address);
     }
 
-    /** The C functions behind the accessors. */
     private static final class CFunctions {
         final WasmInstance.Export get;
         final WasmInstance.Export getLockless;

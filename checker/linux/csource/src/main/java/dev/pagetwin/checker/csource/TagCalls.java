@@ -12,14 +12,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Calls the user's C functions for MTE tags, such as {@code arch_prepare_to_swap}, on behalf of {@link StoreInC} and
- * {@link PagesInC}. The functions run in a {@link TagSandbox}. Java calls them through small C wrappers with shorter
- * names, such as {@code prepare_to_swap}.
- *
- * <p>The checker must read and set the tags that the C code has saved for a swap slot, but it does not know the C
- * code's data structures. So it calls the C functions on two <em>scratch pages</em>, which are not in the model. To set
- * a slot's tags, it saves the page {@link HookFolio#FILL_PFN} to the slot. To read them, it restores them to the page
- * {@link HookFolio#PEEK_PFN}.
+ * Calls the user's C functions for MTE tags through wrappers with shorter names, such as {@code prepare_to_swap}. Their
+ * data structures are unknown, so saved tags are set and read through {@link HookFolio}'s scratch pages.
  */
 final class TagCalls {
     /**
@@ -30,25 +24,19 @@ final class TagCalls {
     /** The old PTE that is passed to {@code sync_tags} if there are no tags to restore from swap. */
     private static final long NO_SWAP_PTE = 0;
 
-    /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
 
     private final SourceCoverage coverage;
 
-    /**
-     * The folio that the C code is saving or restoring. Set before each call, as the C code asks for its size and slot.
-     */
+    /** Set before each call, as the C code asks for the folio's size and slot. */
     private final HookFolio hookFolio;
 
-    /** Gives the C code access to the tags of pages, the scratch pages included. */
     private final PageTagsForC pageTags;
 
     private final TagSandbox sandbox;
 
-    /** Whether the user's files define {@code copy_highpage}. */
     private final boolean hasCopyHighpage;
 
-    /** Whether the user's files define {@code mte_sync_tags}. */
     private final boolean hasSyncTags;
 
     /** Whether {@code mte_sync_tags} also restores tags from swap when the PTE is set, as it does in Linux 6.1. */
@@ -66,18 +54,15 @@ final class TagCalls {
         this.sandbox = new TagSandbox(compiler, env, hookFolio, pageTags);
     }
 
-    /** Lets a run go on after the C code has leaked memory. */
     void ignoreLeaks() {
         sandbox.ignoreLeaks();
     }
 
-    /** Calls a C function that neither saves nor restores a folio. */
     long call(String function, long... arguments) {
         hookFolio.beginOtherCall();
         return sandbox.call(function, arguments);
     }
 
-    /** Calls {@code copy_highpage}. Returns false if the user's files do not define it. */
     boolean copyHighpageIfDefined(@PfnNo int to, @PfnNo int from) {
         if (!hasCopyHighpage) {
             return false;
@@ -87,11 +72,8 @@ final class TagCalls {
     }
 
     /**
-     * Calls {@code mte_sync_tags} if the PTE being set needs it. Returns false if the user's files do not define it.
-     *
-     * <p>To allow races, the model may split the initialisation of a page's tags into two steps. The first takes
-     * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is
-     * called for neither step. The first runs in Java, and for the second this method sets the flag itself.
+     * Returns false if the files lack {@code mte_sync_tags}. To allow races, the model may take PG_mte_lock and write
+     * the tags in one step, and set PG_mte_tagged in another. The C function cannot be split, so Java does both.
      */
     boolean syncTagsIfDefined(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
@@ -105,7 +87,7 @@ final class TagCalls {
             env.setTagged(PteCodec.pfn(pte));
             return true;
         }
-        // Old kernels restore saved tags here. So they need the call at each swap-in, even if the PTE is not tagged.
+        // Old kernels restore saved tags here, so they need the call at each swap-in, even for an untagged PTE.
         boolean passesSwapPte = syncTagsRestoresFromSwap && PteCodec.isSwap(oldPte);
         boolean isSwapInOnOldKernel = passesSwapPte && PteCodec.isValid(pte);
         if (userCanReadTags || isSwapInOnOldKernel) {
@@ -119,7 +101,7 @@ final class TagCalls {
         return SWAP_PTE_MARK | ((long) PteCodec.swapType(pte) << HookFolio.SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
 
-    /** Calls {@code arch_prepare_to_swap}, or its fallback, once for a whole folio. Returns false on an error. */
+    /** Calls {@code arch_prepare_to_swap}, or its fallback. Returns false on an error. */
     boolean saveFolio(int headPfn, @SlotNo int firstSlot, int folioPages) {
         return savePageOfFolio(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
     }
@@ -131,12 +113,10 @@ final class TagCalls {
         return errno == 0;
     }
 
-    /** Calls {@code arch_swap_restore}, or its fallback, once for a whole folio. */
     void restoreFolio(@SlotNo int firstSlot, int headPfn, int folioPages) {
         restorePageOfFolio(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
     }
 
-    /** Like {@link #restoreFolio}, but passes the page at {@code pageIndex} in the folio, and that page's slot. */
     void restorePageOfFolio(@SlotNo int firstSlot, int headPfn, int folioPages, int pageIndex) {
         hookFolio.beginRestore(headPfn, firstSlot, folioPages);
         @SlotNo int slot = Ids.slot(firstSlot + pageIndex);
@@ -147,7 +127,7 @@ final class TagCalls {
                 headPfn + pageIndex);
     }
 
-    /** Returns the slot's saved tags, or null if the C code has none for it. The C state does not change. */
+    /** Null if the C code has none for the slot. The C state does not change. */
     byte @Nullable [] peekSavedTags(@SlotNo int slot) {
         pageTags.beginPeek();
         sandbox.runAndUndo(() -> restoreFolio(slot, HookFolio.PEEK_PFN, /* folioPages= */ 1));
@@ -155,17 +135,15 @@ final class TagCalls {
         return pageTags.peekedTags();
     }
 
-    /** A snapshot of the C code's current state, to which {@link #load} can return. */
     long[] latestSnapshot() {
         return sandbox.latestSnapshot();
     }
 
-    /** Restores a snapshot from {@link #latestSnapshot}. */
     void load(long[] snapshot) {
         sandbox.load(snapshot);
     }
 
-    /** Resets the C state, and has the C code save these tags, which are indexed by slot. Null elements are skipped. */
+    /** {@code savedTags} is indexed by slot. Null elements are skipped. */
     void rebuildFrom(List<byte @Nullable []> savedTags) {
         sandbox.resetToBoot();
         for (int slot = 0; slot < savedTags.size(); slot++) {

@@ -18,29 +18,17 @@ import java.util.function.Consumer;
 import run.endive.runtime.Memory;
 
 /**
- * The WebAssembly sandbox in which {@link TagCalls} runs the user's C code for MTE tags, such as the hook {@code
- * arch_prepare_to_swap}.
- *
- * <p>The C code calls kernel functions, for example to allocate memory or to test a page flag. WebAssembly calls such
- * outside functions <em>imports</em>. {@link #importHandlers} connects each import to the Java code that implements it.
- *
- * <p>When a hook returns, this class takes a snapshot of the C state: the globals, the heap, and the orders in which
- * locks have been taken (to detect deadlocks). A search for bugs uses the snapshots to return to earlier states.
- *
- * <p>Where pagetwin does something in place of the C code, or leaves a case untested, {@code recordSubstitution} adds a
- * note to the test report.
+ * The sandbox of the user's C code for MTE tags. Implements the kernel functions that it imports, and takes a snapshot
+ * of its globals, heap and lock orders after each hook.
  */
 final class TagSandbox {
     /** Heap bytes for whatever the C code allocates besides saved tags. */
     private static final int SPARE_HEAP_BYTES = 0x8000;
 
-    /** The snapshot of the whole C state before any hook has run. */
     private static final long[] BOOT_SNAPSHOT = LocksInC.SNAPSHOT_AT_BOOT;
 
-    /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
 
-    /** The folio that the running hook is saving or restoring. */
     private final HookFolio hookFolio;
 
     private final PageTagsForC pageTags;
@@ -50,10 +38,8 @@ final class TagSandbox {
     private final Heap heap;
     private final LocksInC locks;
 
-    /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
 
-    /** The C state after the latest hook. */
     private long[] snapshot = BOOT_SNAPSHOT;
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
@@ -74,8 +60,8 @@ final class TagSandbox {
     }
 
     /**
-     * Compiler defines for the given bytes of tags per page. The {@code PT_} macros tell pagetwin's stub headers the
-     * address and layout of the {@code struct page} array, and the bit number of each page flag.
+     * The {@code PT_} macros tell the stubs the address and layout of the {@code struct page} array, and each flag's
+     * bit.
      */
     static List<String> defines(int tagBytes) {
         List<String> defines = new ArrayList<>(List.of(
@@ -101,12 +87,11 @@ final class TagSandbox {
         return exports.computeIfAbsent(function, instance::export).call(arguments);
     }
 
-    /** Runs calls that only inspect the C state. They do not count for coverage, and their writes are undone. */
+    /** The calls do not count for coverage, and their writes are undone. */
     void runAndUndo(Runnable calls) {
         heap.runAndUndo(() -> instance.inspect(calls));
     }
 
-    /** Lets a run go on after the C code has leaked memory. */
     void ignoreLeaks() {
         heap.ignoreLeaks();
     }
@@ -125,10 +110,7 @@ final class TagSandbox {
         snapshot = saved;
     }
 
-    /**
-     * Resets the globals, the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link
-     * #updateLatestSnapshot}.
-     */
+    /** {@link #latestSnapshot()} is stale until the next {@link #updateLatestSnapshot}. */
     void resetToBoot() {
         restoreHeapAndLocks(BOOT_SNAPSHOT);
     }
@@ -140,7 +122,6 @@ final class TagSandbox {
 
     // ---- calls from C
 
-    /** The names of the imports in {@link #importHandlers}. */
     static Set<String> knownImports() {
         return Set.of(
                 "alloc",
@@ -166,7 +147,6 @@ final class TagSandbox {
                 "__ubsan_handle_type_mismatch_v1_abort");
     }
 
-    /** The handler of each import, by its name. A handler gets the C arguments as an array. */
     private Map<String, WasmInstance.ImportHandler> importHandlers() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         addMemoryHandlers(handlers);
@@ -176,7 +156,6 @@ final class TagSandbox {
         return handlers;
     }
 
-    /** Makes the handler of a void import. The handler returns 0, which the sandbox ignores. */
     private static WasmInstance.ImportHandler returningVoid(Consumer<long[]> function) {
         return args -> {
             function.accept(args);
@@ -192,7 +171,6 @@ final class TagSandbox {
         handlers.put("node_fails", _ -> allocationFailures.shouldFailXarrayNode() ? 1 : 0);
     }
 
-    /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
         if (mayFail && allocationFailures.shouldFailHeapAllocation()) {
             return Heap.NULL;
@@ -224,15 +202,11 @@ final class TagSandbox {
         handlers.put("own_lock", returningVoid(_ -> showLatestPageFlags()));
     }
 
-    /**
-     * To simulate a race, the model may show a hook an outdated {@code PG_mte_tagged}: clear, though another task has
-     * just set it. This method makes the latest value visible, as a lock or an atomic operation would.
-     */
+    /** To simulate a race, a hook may see a stale {@code PG_mte_tagged}. A lock or an atomic operation ends that. */
     private void showLatestPageFlags() {
         env.ownLockTaken();
     }
 
-    /** Takes a lock, and checks for deadlock. Returns false if a trylock fails. */
     private boolean lock(int address, int modeBits, int callSite) {
         // rcu_read_lock() does not count, since it excludes no other task.
         if (address != LocksInC.RCU_ADDRESS) {
@@ -260,7 +234,6 @@ final class TagSandbox {
         handlers.put("copy_tags", returningVoid(args -> env.copyTags(Ids.pfn(pfn(args)), Ids.pfn((int) args[1]))));
     }
 
-    /** The first argument of each import for pages. */
     private static int pfn(long[] args) {
         return (int) args[0];
     }
@@ -270,10 +243,7 @@ final class TagSandbox {
         return (int) args[1];
     }
 
-    /**
-     * Sets {@code PG_mte_tagged} after a restore. Up to Linux 6.2, {@code mte_restore_tags} leaves this to its caller.
-     * The test report notes that pagetwin has set the flag, and not the user's code.
-     */
+    /** Up to Linux 6.2, {@code mte_restore_tags} leaves setting {@code PG_mte_tagged} to its caller. */
     private void setTaggedAfterRestore(int pfn) {
         hookFolio.recordSubstitution(Substitution.FLAG_AFTER_RESTORE);
         pageTags.setTagged(pfn);
@@ -285,7 +255,6 @@ final class TagSandbox {
         handlers.put("warn", returningVoid(args -> warn((int) args[0])));
         // pagetwin's C wrapper around a hook calls this when the hook has returned.
         handlers.put("done", returningVoid(_ -> endHook()));
-        // A failed assertion.
         handlers.put("wrong", args -> {
             throw trapWithMessageAt((int) args[0]);
         });
@@ -302,11 +271,10 @@ final class TagSandbox {
         }
     }
 
-    /** Runs the checks at the end of a call. The C wrapper has not returned yet, so a failure gets a C location. */
+    /** The C wrapper has not returned yet, so a failure gets a C location. */
     private void endHook() {
         locks.requireNoneHeld();
         pageTags.requireLockedPagesAreTagged();
-        // A scratch page is not in the model. pagetwin passes it only to read or set a slot's saved tags.
         if (!hookFolio.isUsingScratchPage()) {
             updateLatestSnapshot();
         }
@@ -320,11 +288,7 @@ final class TagSandbox {
         return instance.memory();
     }
 
-    /**
-     * Decides which allocations of the C code fail. The model injects failures only while tags are being saved. For any
-     * other allocation, the test report notes that its failure was never tested ({@link
-     * Substitution#RELIABLE_ALLOCATION}).
-     */
+    /** The model injects failures only during a save. For other allocations, the report notes that none was tested. */
     private static final class AllocationFailures {
         private final ArchEnv env;
         private final HookFolio hookFolio;
@@ -341,10 +305,7 @@ final class TagSandbox {
             expectsWarning = false;
         }
 
-        /**
-         * Decides whether an allocation from the C heap fails. This asks the model even outside a save, so that the
-         * model can reject an allocation in a hook that must not allocate.
-         */
+        /** Asks the model even outside a save, so that it can reject an allocation in a hook that must not allocate. */
         boolean shouldFailHeapAllocation() {
             if (!hookFolio.isBeingSaved()) {
                 hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
@@ -352,7 +313,7 @@ final class TagSandbox {
             return modelInjectsFailure();
         }
 
-        /** Decides whether an XArray gets no memory for a new node. Outside a save, that is allowed and succeeds. */
+        /** Outside a save, an XArray may allocate a node, and succeeds. */
         boolean shouldFailXarrayNode() {
             if (!hookFolio.isBeingSaved()) {
                 hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
@@ -372,7 +333,7 @@ final class TagSandbox {
             return !succeeds;
         }
 
-        /** Linux warns on purpose when it cannot store tags. So after a failure, this method accepts one warning. */
+        /** Linux warns on purpose when it cannot store tags, so one warning is accepted after a failure. */
         boolean tryExcuseWarning() {
             if (!expectsWarning) {
                 return false;

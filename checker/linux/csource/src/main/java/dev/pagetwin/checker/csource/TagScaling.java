@@ -4,18 +4,14 @@ import dev.pagetwin.impl.page.NibbleTags;
 import java.util.Arrays;
 
 /**
- * Converts the tags of one page between the model's size and the C code's. Both are packed as {@link NibbleTags}.
- *
- * <p>A page of the model may have fewer granules than the full page that the C code sees. Each granule of the model
- * stands for a run of granules in C. For example, the model's two tags {@code 3 7} are {@code 3 3 3 3 7 7 7 7} in a
- * full page of eight granules.
+ * Converts {@link NibbleTags} between the model's page and a full one: {@code 3 7} are {@code 3 3 3 3 7 7 7 7} in eight
+ * granules.
  */
 final class TagScaling {
     private static final int TAG_BITS = 4;
 
     private TagScaling() {}
 
-    /** Fills {@code fullPage} by repeating each tag of {@code modelPage} over its run. */
     static void expand(byte[] modelPage, int modelGranules, byte[] fullPage) {
         // Byte i holds the tags of granules 2i and 2i + 1, in its low and its high half.
         int fullGranules = 2 * fullPage.length;
@@ -28,7 +24,6 @@ final class TagScaling {
         }
     }
 
-    /** Fills {@code modelPage} with the first tag of each run of {@code fullPage}. */
     static void shrink(byte[] fullPage, byte[] modelPage, int modelGranules) {
         Arrays.fill(modelPage, (byte) 0);
         long fullGranules = 2L * fullPage.length;

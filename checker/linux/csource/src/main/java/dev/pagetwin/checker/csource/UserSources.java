@@ -14,34 +14,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Holds the user's kernel C files and headers for one {@link SourceCompiler}, and tells what they define and use.
- *
- * <p>The files are compiled without the rest of the kernel. A {@link Shim} stands in for it, with stub headers and with
- * C wrappers through which Java calls the files' functions. The functions that Java calls are the <em>entry
- * points</em>.
- *
- * <p>The constructor also fills the compiler's {@link IncludeDirectory}. It puts three things there: the shim's files,
- * the few real kernel headers that the shim needs, and the user's own headers.
- */
+/** The user's C files and headers, and what they define and use. The constructor fills the {@link IncludeDirectory}. */
 final class UserSources {
     private final Shim shim;
     private final IncludeDirectory includeDirectory;
 
-    /** The C files, in the order in which they were given. */
     private final List<Path> cFiles = new ArrayList<>();
 
     private final Map<Path, CFile> parsedFiles = new HashMap<>();
 
-    /** The parsed headers, from the kernel tree and from the user. */
     private final List<CFile> headers = new ArrayList<>();
 
     private boolean hasTrylock;
 
     /**
-     * @param sourceFiles the code under test: C files and any new headers
-     * @param extraHeaders headers from {@code --include}. They are not under test, and only define names that the stub
-     *     headers lack
+     * @param extraHeaders those of {@code --include}, which are not under test
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     UserSources(
@@ -73,8 +60,7 @@ final class UserSources {
     }
 
     /**
-     * The headers among the source files, and the kernel's headers that the shim needs. Each is mapped to the name from
-     * which {@link IncludeDirectory#addHeader} works out where its copy goes, such as
+     * Maps each header to its name for {@link IncludeDirectory#addHeader}, such as
      * {@code include/asm-generic/pgtable-nop4d.h}.
      */
     private Map<Path, String> headersToCopy(List<Path> sourceFiles, List<Path> trees) throws SourceException {
@@ -96,7 +82,6 @@ final class UserSources {
         coverage.addFiles(files);
     }
 
-    /** Copies each header to the include directory, with calls inserted that record which of its code runs. */
     private void copyHeadersWithProbes(Map<Path, String> nameByHeader, SourceCoverage coverage) throws IOException {
         for (Map.Entry<Path, String> header : nameByHeader.entrySet()) {
             Path file = header.getKey();
@@ -123,7 +108,6 @@ final class UserSources {
         return CFile.textOf(file).contains("_trylock");
     }
 
-    /** Returns the header from the first tree that has it. {@code neededBy} is only for the error message. */
     private static Path findHeader(String header, List<Path> trees, Path neededBy) throws SourceException {
         for (Path tree : trees) {
             if (Files.isReadable(tree.resolve(header))) {
@@ -141,7 +125,6 @@ final class UserSources {
         return cFiles;
     }
 
-    /** The C files and the headers. */
     List<CFile> allParsedFiles() {
         List<CFile> allFiles = new ArrayList<>(parsedFiles.values());
         allFiles.addAll(headers);
@@ -156,12 +139,10 @@ final class UserSources {
         return parsedFile;
     }
 
-    /** Whether the user's files or headers have a trylock. If so, the tests also run some steps with the lock busy. */
     boolean hasTrylock() {
         return hasTrylock;
     }
 
-    /** Maps the names of the functions in the C files, but not in headers, to their signatures. */
     Map<String, String> functionSignatures() {
         Map<String, String> functions = new HashMap<>();
         parsedFiles.values().forEach(file -> functions.putAll(file.functionSignatures()));
@@ -185,10 +166,7 @@ final class UserSources {
         return called;
     }
 
-    /**
-     * Starts a list of the problems that prevent a build. It has one problem for each entry point whose parameters
-     * pagetwin cannot supply. The caller may add the names that nothing defines.
-     */
+    /** Starts with a problem for each entry point whose parameters pagetwin cannot supply. */
     BuildProblems problemsWithSignatures() {
         BuildProblems problems = new BuildProblems();
         EntryPoints.describeUnknownSignatures(functionSignatures())
@@ -196,7 +174,7 @@ final class UserSources {
         return problems;
     }
 
-    /** Where the C files first mention a name, such as {@code mteswap.c:57: }. Empty if no C file mentions it. */
+    /** For example {@code mteswap.c:57: }. Empty if no C file mentions the name. */
     String locationOf(String name) {
         return cFiles.stream()
                 .filter(file -> parsed(file).firstLineMentioning(name) > 0)
@@ -205,7 +183,7 @@ final class UserSources {
                 .orElse("");
     }
 
-    /** Appends the line's text to a location such as {@code mteswap.c:57}. A location in a header is left as it is. */
+    /** A location in a header is left as it is. */
     String withSourceText(String location) {
         for (Path file : cFiles) {
             if (location.startsWith(file.getFileName() + ":")) {

@@ -19,16 +19,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Lists the calls that may replace an {@code any} line of a litmus test. A litmus test is a short program of system
- * calls and memory accesses, and its line {@code any} stands for an arbitrary call. {@link AnyExpander} makes one
- * concrete program for each candidate.
- *
- * <p>A candidate is a <em>form</em> applied to a range of pages. A form is a type of call with interesting arguments,
- * such as {@code mprotect prot=ro}. The ranges are the mapped ranges of every process, and the ranges that the test's
- * own calls use. Addresses and lengths are in pages.
- *
- * <p>Only <em>defined</em> calls are candidates: the specification must say what the call does in the current state.
- * A {@link Memory} holds that state.
+ * Lists the candidates for an {@code any} line. Each is a form, such as {@code mprotect prot=ro}, applied to a range of
+ * pages, and must be defined by the specification in the current state.
  */
 public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
@@ -41,10 +33,7 @@ public final class AnyCalls {
             CallType.MTE_REFUSAL,
             CallType.GUEST_REFUSAL);
 
-    /**
-     * The types of call that have special forms. Most have several, because an argument makes the kernel take a
-     * different path. A type that is not listed has one form, with the default arguments.
-     */
+    /** An argument may make the kernel take another path. A type that is not listed has only its default form. */
     private static final Map<CallType, List<Call>> FORMS = parseForms("""
             mmap; mmap mte=yes
             mprotect; mprotect prot=ro; mprotect prot=none; mprotect mte=yes
@@ -57,9 +46,7 @@ public final class AnyCalls {
             sleep wait=3000
             """);
 
-    /** The test's program as its file has it, before the {@code any} lines are replaced. */
     private final Program programInFile;
-    /** The forms of all types of call, with the data, tag and granule filled in for this test. */
     private final List<Call> forms;
 
     AnyCalls(Program programInFile) {
@@ -67,14 +54,12 @@ public final class AnyCalls {
         this.forms = formsFor(programInFile);
     }
 
-    /** Parses calls that are separated by semicolons or line ends, and groups them by type. */
     private static Map<CallType, List<Call>> parseForms(String text) {
         return Stream.of(text.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
     }
 
     private static List<Call> formsFor(Program program) {
-        // To make its effect visible, a candidate writes new values to a granule (16 bytes with one tag) whose content
-        // the test reports.
+        // To make its effect visible, a candidate writes new values to a granule that the test reports.
         int firstReportedGranule = RunOutcome.reportedGranules(program)[0];
         int newData = unusedValue(program, Arg.DATA);
         int newTag = unusedValue(program, Arg.TAG);
@@ -82,7 +67,6 @@ public final class AnyCalls {
         List<Call> forms = new ArrayList<>();
         for (CallType type : typesToTry(program)) {
             for (Call form : formsOf(type)) {
-                // Call.with() ignores an argument that the type of call does not take.
                 Call call = form.with(Arg.DATA, newData).with(Arg.TAG, newTag).with(Arg.SWAP, swapDevice);
                 forms.add(type.isMemoryAccess() ? call.with(Arg.GRANULE, firstReportedGranule) : call);
             }
@@ -99,19 +83,18 @@ public final class AnyCalls {
                 .toList();
     }
 
-    /** The forms that {@code any} tries for a type of call. Their process and pages are not set yet. */
+    /** The forms have no process and pages yet. */
     public static List<Call> formsOf(CallType type) {
         return FORMS.getOrDefault(type, List.of(Call.of(type)));
     }
 
     /**
-     * Returns how many pages of address space a test needs, so that a candidate can move the first {@code pages} pages
-     * elsewhere. There must be room for two destinations: an address that is aligned to the folio size, and the address
-     * one page later. For example, 5 pages with folios of 4 pages can move to page 8 or 9, which needs 14 pages in all.
+     * Room for two destinations: one aligned to the folio size, and one a page later. For example, 5 pages with folios
+     * of 4 can move to page 8 or 9, which needs 14 pages.
      */
     static int pagesWithRoomToMove(int pages, Call setup) {
         int folioSize = folioPages(setup);
-        int alignedDestination = Math.ceilDiv(pages, folioSize) * folioSize; // rounded up to whole folios
+        int alignedDestination = Math.ceilDiv(pages, folioSize) * folioSize;
         int roomToMisalign = folioSize > 1 ? 1 : 0;
         return alignedDestination + pages + roomToMisalign;
     }
@@ -120,7 +103,6 @@ public final class AnyCalls {
         return 1 << setup.get(Arg.ORDER);
     }
 
-    /** Whether a call acts on the file, and not on an address: on the whole file (sync), or at an offset. */
     private static boolean isOnFile(CallType type) {
         return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
@@ -133,10 +115,7 @@ public final class AnyCalls {
                 .orElse(arg.max());
     }
 
-    /**
-     * Returns the candidates that are defined in this state. An undefined call may crash a kernel, so it is left out
-     * even if the test allows undefined calls of its own ({@code unchecked=yes}).
-     */
+    /** An undefined call may crash a kernel, so it is left out even with {@code unchecked=yes}. */
     List<Call> candidatesDefinedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
@@ -145,10 +124,8 @@ public final class AnyCalls {
             for (Range range : ranges) {
                 Call call = applyTo(range, form).with(Arg.CHILD, child);
                 if (call.type().takes(Arg.TO)) {
-                    // The call moves pages, and to= is their destination.
                     destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
                 } else if (isOnFile(call.type())) {
-                    // The call takes a file offset. Use the offset at which the range maps the file.
                     calls.add(call.with(
                             Arg.OFF, memory.vma(range.mm(), range.va()).offset()));
                 } else {
@@ -159,7 +136,7 @@ public final class AnyCalls {
         return calls.stream().filter(memory::defines).toList();
     }
 
-    /** A free process number for a fork's child. If all are alive, returns 0, which makes the fork undefined. */
+    /** If all processes are alive, returns 0, which makes the fork undefined. */
     private static int processForFork(Memory memory) {
         return IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.isAlive(mm))
@@ -167,11 +144,7 @@ public final class AnyCalls {
                 .orElse(0);
     }
 
-    /**
-     * The ranges to try: each stretch of mapped pages, its first page and its last page, and the range of each of the
-     * test's calls. The call {@code observe} only reports the state of pages. Its range is left out, so that adding an
-     * {@code observe} to a test does not add candidates.
-     */
+    /** Omits the range of an {@code observe}, so that adding one to a test does not add candidates. */
     private Set<Range> candidateRanges(Memory memory) {
         Set<Range> ranges = new LinkedHashSet<>();
         for (Range mapped : mappedRanges(memory)) {
@@ -187,7 +160,6 @@ public final class AnyCalls {
         return ranges;
     }
 
-    /** Each maximal stretch of consecutive mapped pages, in every process. */
     private static List<Range> mappedRanges(Memory memory) {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -206,7 +178,6 @@ public final class AnyCalls {
         return ranges;
     }
 
-    /** The first unmapped page at or after {@code start}, or else the end of the address space. */
     private static int nextHole(Memory memory, int mm, int start) {
         int va = start;
         while (va < memory.pages() && memory.vma(mm, va).mapped()) {
@@ -220,9 +191,6 @@ public final class AnyCalls {
         CHANGED
     }
 
-    /**
-     * Returns a copy of the call for each stretch of mapped pages in each process. Undefined copies are left out.
-     */
     public static List<Call> onAllPages(Memory memory, Call call) {
         return mappedRanges(memory).stream()
                 .map(range -> applyTo(range, call))
@@ -252,8 +220,8 @@ public final class AnyCalls {
     }
 
     /**
-     * Whether {@code to} is a suitable destination. An mremap would unmap whatever is there, so it gets only unmapped
-     * addresses. The other call that moves pages, {@code uffd.move}, must just be defined with that destination.
+     * An mremap would unmap whatever is there, so it gets only unmapped addresses. {@code uffd.move} need only be
+     * defined.
      */
     private static boolean canMove(Memory memory, Call call, int to) {
         if (call.type() != CallType.MREMAP) {

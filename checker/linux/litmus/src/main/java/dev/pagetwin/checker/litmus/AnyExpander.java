@@ -12,15 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Expands the {@code any} lines of a litmus test for {@link LitmusParser}. A litmus test is a file with a short list of
- * system calls. Its line {@code any N} stands for every sequence of up to N calls from {@link AnyCalls}. Each sequence
- * gives one concrete program, which is called a <em>case</em> of the test.
- *
- * <p>For example, {@code mmap; any 1; read} gives the cases {@code mmap; read} and {@code mmap; fork; read} and
- * {@code mmap; mlock; read}, among others.
- *
- * <p>The expansion is a depth-first search, which grows a {@link PartialCase} line by line and branches at each
- * {@code any}. Lines are counted from 0, and only lines with a call or with {@code any} count.
+ * Expands each line {@code any N} to every sequence of up to N calls from {@link AnyCalls}, depth first. Lines are
+ * counted from 0, and only those with a call or {@code any} count.
  */
 final class AnyExpander {
     /** A call that does nothing, and keeps the place of an {@code any} line while the other lines are checked. */
@@ -28,14 +21,12 @@ final class AnyExpander {
 
     private static final int MAX_CASES = 1_000_000;
 
-    /** A line {@code any N}. {@code word} has the line's text and position, and {@code maxCalls} is N. */
     record AnyLine(LitmusWord word, int maxCalls) {}
 
-    /** The case before its expansion, with a {@link #PLACEHOLDER} for each {@code any} line. */
     private final Litmus.Case caseInFile;
 
     private final Map<Integer, AnyLine> anyLines;
-    /** The most cases that this expander may produce. {@link #MAX_CASES} is divided equally among the expanders. */
+    /** This expander's equal share of {@link #MAX_CASES}. */
     private final int maxCases;
 
     private final AnyCalls anyCalls;
@@ -48,13 +39,7 @@ final class AnyExpander {
         this.anyCalls = new AnyCalls(caseInFile.program());
     }
 
-    /**
-     * Expands the {@code any} lines in each of the given cases. The result is sorted by the number of chosen calls.
-     *
-     * @param casesInFile the cases before the expansion: one for each combination of values of the test's variables
-     * @param anyLines the {@code any} lines, by their line index
-     * @throws BadInput if there are too many choices
-     */
+    /** @throws BadInput if there are too many choices */
     static List<Litmus.Case> expand(List<Litmus.Case> casesInFile, Map<Integer, AnyLine> anyLines) {
         List<Litmus.Case> expanded = new ArrayList<>();
         for (Litmus.Case testCase : casesInFile) {
@@ -70,7 +55,6 @@ final class AnyExpander {
         return expanded;
     }
 
-    /** Adds the file's next lines to a partial case, and collects every finished case that results. */
     private void continueWithNextLine(PartialCase start) {
         List<Call> callByLine = caseInFile.program().calls();
         PartialCase partial = start;
@@ -89,11 +73,6 @@ final class AnyExpander {
         }
     }
 
-    /**
-     * Continues a partial case with every sequence of 0 to {@code maxCalls} candidates.
-     *
-     * @param word the {@code any} line, for an error message
-     */
     private void branchAtAnyLine(PartialCase partial, LitmusWord word, int maxCalls) {
         // The first choice is to add no further call.
         continueWithNextLine(partial);

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -14,13 +13,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The costs and counters that can be measured for one call of a litmus test (a short program of system calls). Examples
- * are the call's page faults, or the change in a vmstat counter. Each constant has a regular expression for the names
- * by which a test asks for that measure.
- *
- * <p>A run of a test has an <em>outcome</em>: the values that its calls have reported. Runs with equal outcomes share a
- * row in the printed table. Measures vary a lot between runs, and would cause many rows. So an outcome includes a
- * measure only if the test asks for it.
+ * The costs and counters of one call. They vary between runs and would make many rows, so an outcome has a measure only
+ * if the test asks for it.
  */
 public enum CallMeasure {
     FAULTS("faults"),
@@ -35,21 +29,16 @@ public enum CallMeasure {
     SMAPS("smaps\\.\\w+"),
     THP("hugepages-(\\d+kB|cont|pmd)\\.\\w+");
 
-    /** All measures, for an error message. */
     static final String NAMES =
             "faults, copies, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
     /**
-     * The calls for which {@code faults} can be measured. That measure counts the page faults that the CPU raises, so
-     * it applies only to the process's own loads and stores.
+     * {@code faults} counts the faults that the CPU raises, so it applies only to the process's own loads and stores.
      */
     private static final Set<CallType> CPU_ACCESSES =
             EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /**
-     * The calls for which {@code copies} can be measured. That measure counts the pages whose PFN has changed. In these
-     * calls, only copy-on-write can change a PFN.
-     */
+    /** {@code copies} counts the pages whose PFN has changed. In these calls, only copy-on-write can change one. */
     private static final Set<CallType> BREAKING_COW = EnumSet.of(
             CallType.STORE,
             CallType.STG,
@@ -76,7 +65,6 @@ public enum CallMeasure {
         return measure == VMSTAT || measure == SMAPS || measure == THP;
     }
 
-    /** The measure with this name, such as {@code vmstat.pgfault}, or null. */
     public static @Nullable CallMeasure named(String name) {
         for (CallMeasure measure : values()) {
             if (measure.names.matcher(name).matches()) {
@@ -86,13 +74,6 @@ public enum CallMeasure {
         return null;
     }
 
-    /**
-     * Throws {@link BadInput} unless this measure can be taken of a call.
-     *
-     * @param word the word of the test that names the measure. Its {@code rejectUnless(condition, text)} throws the
-     *     error "found WORD, expected TEXT"
-     * @param index the call's index in the program
-     */
     void requireMeasurable(LitmusWord word, Program program, int index) {
         // The call must not be part of a race. A call with race=N races with the N calls after it.
         for (int first = 0; first <= index; first++) {
@@ -112,10 +93,7 @@ public enum CallMeasure {
         }
     }
 
-    /**
-     * Returns an outcome without its measures. Use this to compare the behaviour of two kernels: a patch is always
-     * allowed to change costs and counters.
-     */
+    /** For comparing two kernels: a patch may always change costs and counters. */
     static RunOutcome removeFrom(RunOutcome outcome) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
         for (Map<String, List<String>> facts : outcome.factsByCall()) {

@@ -20,25 +20,11 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds one case of a litmus test. A litmus test is a file with a short list of system calls, which may use variables.
- * A case is the concrete program for one value of each variable. {@link LitmusParser} uses one builder for each
- * combination of values.
- *
- * <ol>
- *   <li>{@link CallLineParser} parses each call, and the {@code setup} line, which has the kernel's settings.
- *   <li>{@link #checkInSequence} checks that each call is <em>defined</em>: the specification must be able to predict
- *       its effect. {@code unchecked=yes} allows most other calls too. A {@link Memory} holds the predicted state
- *       between two calls.
- *   <li>{@link #checkRaces} checks that the races can run on a real kernel. A call with {@code race=N} races with the
- *       next N calls, which run in a second thread.
- * </ol>
- *
- * <p>A line {@code any} stands for arbitrary calls that are chosen later. Until then, it is a placeholder call that
- * does nothing. A mistake is reported as {@link BadInput}, with its line and column.
+ * Builds one case of a litmus test. Each call must be defined by the specification, though {@code unchecked=yes} allows
+ * most others, and each race must be able to run on a real kernel.
  */
 final class CaseBuilder {
     private final List<LitmusWord> setupLine;
-    /** The words of each line that has a call. */
     private final List<List<LitmusWord>> callLines;
 
     private final Map<String, String> valueByVariable;
@@ -46,10 +32,7 @@ final class CaseBuilder {
 
     private final Set<Integer> anyLineIndexes;
 
-    /**
-     * @param setupLine empty if the test has none
-     * @param anyLineIndexes the indexes of the call lines that are {@code any}
-     */
+    /** @param setupLine empty if the test has none */
     CaseBuilder(
             List<LitmusWord> setupLine,
             List<List<LitmusWord>> callLines,
@@ -63,7 +46,6 @@ final class CaseBuilder {
         this.valueByVariable = valueByVariable;
     }
 
-    /** Builds the case. Throws {@link BadInput} at the first mistake, and adds the variables' values to its message. */
     Litmus.Case build() {
         try {
             Program program = parseAndCheckProgram();
@@ -71,7 +53,7 @@ final class CaseBuilder {
             // turn.
             int callToFail = indexOfCallWithStar(Arg.FAIL_NTH);
             int callToPreempt = indexOfCallWithStar(Arg.DELAY);
-            // NONE is a placeholder. LitmusParser later adds the facts that the test asks to see or asserts.
+            // LitmusParser later replaces NONE with the facts that the test names.
             return new Litmus.Case(valueByVariable, program, callToFail, callToPreempt, NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (valueByVariable.isEmpty()) {
@@ -83,7 +65,6 @@ final class CaseBuilder {
         }
     }
 
-    /** The variables that {@link #build} has met. */
     Set<String> usedVariables() {
         return parser.usedVariables();
     }
@@ -105,7 +86,6 @@ final class CaseBuilder {
         return program;
     }
 
-    /** How many pages of address space the test gets if its setup line has no {@code pages=}. */
     private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLineIndexes.isEmpty()) {
@@ -119,10 +99,7 @@ final class CaseBuilder {
         return Math.min(pages, Arg.PAGES.max());
     }
 
-    /**
-     * Checks the calls one after the other, as if there were no races. Returns the program. If a call must fail, its
-     * expected error is added to it as {@link Arg#ERROR}.
-     */
+    /** Checks the calls as if there were no races. A call that must fail gets its {@link Arg#ERROR}. */
     private Program checkInSequence(Call setup, List<Call> calls) {
         Memory memory = Memory.initial(setup);
         List<Call> checked = new ArrayList<>();
@@ -145,7 +122,6 @@ final class CaseBuilder {
         return new Program(setup, checked);
     }
 
-    /** Adds the error that the call must return, unless the test names one itself or does not check results. */
     private static Call withExpectedError(Call call, Memory memory) {
         if (memory.isUnchecked() || call.has(Arg.ERROR)) {
             return call;
@@ -159,7 +135,6 @@ final class CaseBuilder {
         return new Step(withoutRace).predictVmas(before);
     }
 
-    /** The first process that has not exited. {@code index} is the line of the {@code any}, for the error message. */
     private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::isAlive)
@@ -167,7 +142,6 @@ final class CaseBuilder {
                 .orElseThrow(() -> lineOf(index).mistake("any needs a process, and the last one has exited"));
     }
 
-    /** Checks that a call's arguments fit each other and the state. Each text completes the message "expected ...". */
     private void checkArguments(Call call, int index, Memory memory) {
         LitmusWord line = lineOf(index);
         line.rejectUnless(call.type() != CallType.SETUP, "a call such as mmap");
@@ -191,7 +165,6 @@ final class CaseBuilder {
                 racingCalls <= laterCalls, Phrases.count(racingCalls, "more call") + " for the second thread");
     }
 
-    /** Checks that a real kernel can run each race. A step is one call, together with any calls that race with it. */
     private void checkRaces(Program program) {
         int stepStart = 0;
         for (Step step : program.steps()) {
@@ -213,9 +186,9 @@ final class CaseBuilder {
     }
 
     /**
-     * In a race, the first thread is paused while the second runs. With {@code resume=500} on a call of the second
-     * thread, the first thread goes on 500 ns into that call. With {@code resume-flush=2}, it goes on during that
-     * call's second TLB flush. That argument needs two CPUs.
+     * A race pauses the first thread while the second runs. With {@code resume=500} on a call of the second, the first
+     * goes on 500 ns into that call. With {@code resume-flush=2}, which needs two CPUs, it does in its second TLB
+     * flush.
      */
     private static void checkResume(Call call, LitmusWord line, boolean inSecondThread, Call setup) {
         if (call.has(Arg.RESUME)) {
@@ -248,7 +221,6 @@ final class CaseBuilder {
         return found;
     }
 
-    /** The whole line of the call with this index, for error messages. */
     private LitmusWord lineOf(int call) {
         return LitmusWord.join(callLines.get(call));
     }

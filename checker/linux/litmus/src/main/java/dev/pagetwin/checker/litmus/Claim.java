@@ -15,21 +15,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An assertion in a litmus test, which is a file with a short list of system calls. {@link ClaimCheck} checks it.
- *
- * <p>A test has one <em>case</em>, a concrete program, for each combination of values of its variables. A run of a case
- * has an <em>outcome</em>: the <em>facts</em> that its calls have reported, such as a result or a tag. A call that
- * covers several pages reports a value for each page.
- *
- * <p>For example, {@code require n=1 5:tag=3 6:!cont} says: in the cases where the variable {@code n} is 1, call 5 must
- * report the tag 3, and call 6 no contiguous bit. Here {@code require} is the {@link Kind}, {@code n=1} selects the
- * cases, and the other two words are {@link Term}s. Each of these compares one {@link Fact}, such as {@code 5:tag},
- * with values.
- *
- * @param line the claim's line in the file, from 1
- * @param text the line as it was written
- * @param selectedValues for each variable that the claim names, the values to which the claim applies
- * @param terms the conditions. An outcome <em>matches</em> the claim if it meets all of them
+ * A claim of a litmus test. In {@code require n=1 5:tag=3 6:!cont}, {@code require} is the {@link Kind}, {@code n=1}
+ * selects the cases, and the rest are {@link Term}s. An outcome matches if it meets all terms. {@code line} counts from
+ * 1.
  */
 public record Claim(int line, String text, Kind kind, Map<String, List<String>> selectedValues, List<Term> terms) {
     /** What must be true of the outcomes of each case. */
@@ -39,14 +27,13 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         /** Every outcome matches, on every page. */
         REQUIRE,
         /**
-         * A precondition of the test. It is checked like {@link #REQUIRE}, but a case that breaks it is inconclusive
-         * instead of failed. In a test with an {@code any} line, it need hold for only one choice of calls.
+         * Like {@link #REQUIRE}, but a case that breaks it is inconclusive. With an {@code any} line, one choice of
+         * calls is enough.
          */
         ASSUME,
         /** Some outcome matches, on some page. With an {@code any} line, one choice of calls is enough. */
         EXISTS;
 
-        /** The kind that a line with this first word has, or null if the line is no claim. */
         static @Nullable Kind named(String word) {
             for (Kind kind : values()) {
                 if (Output.lowerCaseName(kind).equals(word)) {
@@ -57,7 +44,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         }
     }
 
-    /** The operator of a term. If either side is not a number, only {@link #EQUAL} can hold. */
+    /** If either side is not a number, only {@link #EQUAL} can hold. */
     public enum Relation {
         EQUAL("="),
         LESS("<"),
@@ -94,12 +81,9 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * One comparison of a fact. For example, {@code 5:tag=1,2} holds if the tag is 1 or 2. The {@code negated} term
-     * {@code 5:!tag=1,2} holds if the tag is neither.
+     * A comparison: {@code 5:tag=1,2} holds if the tag is 1 or 2, and the negated {@code 5:!tag=1,2} if it is neither.
      *
-     * @param valuesByCase the values to compare with, which can differ from case to case. A case is looked up by
-     *     its {@link Litmus.Case#valueByVariable}. For {@code 5:tag=$n}, the case {@code {n=1}} has the values {@code
-     *     [1]}
+     * @param valuesByCase the values to compare with, by {@link Litmus.Case#valueByVariable}
      * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(
@@ -116,7 +100,6 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             return valuesByCase.getOrDefault(testCase.valueByVariable(), List.of());
         }
 
-        /** Whether the term holds if {@code valueOf} gives the value of each of its facts. */
         boolean holds(Litmus.Case testCase, Function<Fact, String> valueOf) {
             String actual = valueOf.apply(fact);
             List<String> wanted = comparedFact == null ? valuesFor(testCase) : List.of(valueOf.apply(comparedFact));
@@ -126,30 +109,22 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         }
     }
 
-    /** The facts that the claim is about. */
     List<Fact> facts() {
         return terms.stream().flatMap(term -> term.facts().stream()).toList();
     }
 
-    /**
-     * Whether these outcomes have a known value for every fact of the claim. A kernel or the model may not know one.
-     */
+    /** A kernel or the model may not know a fact. */
     boolean isKnownIn(Collection<RunOutcome> outcomes) {
         return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
-    /**
-     * Whether the claim applies to a case. The case must have the selected values, and must make each call that the
-     * claim names. A call can be missing in a test with an {@code any} line, which stands for an arbitrary call: if
-     * that call is an exit, for example, the process's later calls are dropped.
-     */
+    /** The case must also make each call that the claim names: an {@code any} that is an exit drops later calls. */
     public boolean appliesTo(Litmus.Case testCase) {
         IntPredicate makesCall = call -> testCase.anyChoice().indexInProgram(call) != Program.NO_CALL;
         return testCase.hasValuesAmong(selectedValues)
                 && facts().stream().allMatch(fact -> makesCall.test(fact.call()));
     }
 
-    /** Whether the claim holds for a case that has these outcomes. */
     public boolean holdsFor(Litmus.Case testCase, Collection<RunOutcome> outcomes) {
         return holdsFor(testCase, outcomes, /* countsAgainst= */ (_, _) -> false);
     }
@@ -164,15 +139,15 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         };
     }
 
-    /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
+    /** Groups the terms by call, since each call has its own pages. */
     private boolean matches(Litmus.Case testCase, RunOutcome outcome, BiPredicate<Fact, Integer> countsAgainst) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
         return byCall.values().stream().allMatch(callTerms -> callMatches(callTerms, testCase, outcome, countsAgainst));
     }
 
     /**
-     * Evaluates the terms about one call, page by page. A page matches if all terms hold for it. For {@code require}
-     * and {@code assume}, every page must match. For the other kinds, one page is enough.
+     * For {@code require} and {@code assume}, all terms must hold on every page. For the other kinds, one page is
+     * enough.
      */
     private boolean callMatches(
             List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome, BiPredicate<Fact, Integer> countsAgainst) {
@@ -186,7 +161,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         return needsEveryPage ? pages.allMatch(pageMatches) : pages.anyMatch(pageMatches);
     }
 
-    /** A fact has a value for each page, but only one value if all are equal. So the longest list gives the count. */
+    /** A fact has only one value if all pages agree, so the longest list gives the count. */
     private static int countPages(List<Term> callTerms, RunOutcome outcome) {
         int pages = 0;
         for (Term term : callTerms) {

@@ -11,22 +11,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges one {@link Claim} (an assertion) of a litmus test by the runs in one {@link Column}: those on one kernel, or
- * on pagetwin's model. {@link ClaimCheck} turns the findings into messages.
- *
- * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. For example,
- * a test has a variable {@code n} that is 1 or 2, and a line {@code any} that can be any of 50 calls. That gives 100
- * cases, in two <em>families</em>: the 50 cases with {@code n=1}, and the 50 with {@code n=2}.
- *
- * <ul>
- *   <li>A {@code require} or {@code forbid} claim must hold in all 100 cases.
- *   <li>An {@code exists} claim must hold in one case of each family. Such a case is a <em>witness</em>.
- *   <li>An {@code assume} claim is a precondition of the test. The other claims ignore a case that does not meet it. So
- *       it may rule out most of the 50 calls, but it needs a witness too, or nothing would be left to test.
- * </ul>
- *
- * <p>The <em>outcome</em> of a run has the values that its calls have reported. A value can be unknown, for example if
- * the kernel does not report it.
+ * Judges one {@link Claim} by the runs in one {@link Column}. {@code require} and {@code forbid} must hold in every
+ * case, and {@code exists} in one case of each family, its witness. The other claims ignore a case that breaks an
+ * {@code assume}, so that needs a witness too, or nothing would be left to test.
  */
 record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     List<Litmus.Case> applicableCases() {
@@ -45,21 +32,16 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
         return remaining;
     }
 
-    /**
-     * Whether one witness proves the claim for its whole family. In a test without {@code any}, an {@code assume} claim
-     * is judged like {@code require} instead.
-     */
+    /** In a test without {@code any}, an {@code assume} claim is judged like {@code require} instead. */
     boolean needsOneWitness() {
         return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasWildcardLine());
     }
 
-    /** Whether the claim holds in a case, and the case meets the test's preconditions. */
     private boolean isWitness(Litmus.Case testCase) {
         List<RunOutcome> known = knownOutcomes(testCase);
         return !known.isEmpty() && claim.holdsFor(testCase, known) && meetsPreconditions(testCase);
     }
 
-    /** The cases that break the claim. */
     List<Litmus.Case> breakingCases() {
         List<Litmus.Case> breaking = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(casesLeftToJudge())) {
@@ -71,8 +53,8 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     }
 
     /**
-     * Whether a missing run, or an unknown value, might have satisfied an {@code exists} claim. A {@code require} or
-     * {@code forbid} claim is broken by an outcome that was seen, and more outcomes cannot undo that.
+     * A missing run or an unknown value might satisfy {@code exists}, but cannot undo an outcome that breaks other
+     * claims.
      */
     private boolean mayHaveUnseenWitness(List<Litmus.Case> family) {
         return claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);
@@ -119,12 +101,10 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
         return isFullyKnown(testCase) && claim.holdsFor(testCase, outcomesOf(testCase));
     }
 
-    /** Whether no run of a case is missing, and none of the values that the claim is about is unknown. */
     private boolean isFullyKnown(Litmus.Case testCase) {
         return column.isComplete(testCase) && claim.isKnownIn(outcomesOf(testCase));
     }
 
-    /** Whether a case is known to meet the test's {@code assume} lines. */
     private boolean meetsPreconditions(Litmus.Case testCase) {
         List<RunOutcome> outcomes = outcomesOf(testCase);
         for (Claim precondition : test.preconditionsOf(testCase)) {
@@ -136,7 +116,6 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
         return true;
     }
 
-    /** The outcomes of a case, without those in which a value that the claim is about is unknown. */
     private List<RunOutcome> knownOutcomes(Litmus.Case testCase) {
         return outcomesOf(testCase).stream()
                 .filter(outcome -> claim.isKnownIn(List.of(outcome)))
@@ -147,10 +126,7 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
         return column.runsOf(testCase).outcomes();
     }
 
-    /**
-     * Describes a run that satisfies an {@code exists} claim, with the fewest calls chosen for {@code any}. Null for
-     * another claim, or if there is no such run.
-     */
+    /** The witness with the fewest calls for {@code any}. Null unless the claim is {@code exists} and has one. */
     @Nullable
     String describeShortestWitness() {
         if (claim.kind() != Claim.Kind.EXISTS) {
@@ -165,7 +141,6 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
         return null;
     }
 
-    /** Names the case and a run of it that satisfies the claim. Of several runs, it takes the shortest to describe. */
     private String describeWitness(Litmus.Case witness) {
         String run = knownOutcomes(witness).stream()
                 .filter(outcome -> claim.holdsFor(witness, List.of(outcome)))

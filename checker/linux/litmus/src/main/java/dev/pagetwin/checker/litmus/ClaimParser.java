@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
@@ -18,29 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Parses the assertions ({@link Claim}s) of a litmus test, and its {@code show} lines, which name values to print.
- *
- * <p>A litmus test is a file with a short list of system calls. It has one <em>case</em>, a concrete program, for each
- * combination of values of its variables. For example, this claim says that call 5 never reads tag 0 if the variable
- * {@code n} is 1 to 3:
- *
- * <pre>
- * forbid     the kind of claim
- * n=1..3     a selection of cases                                     addSelection
- * 5:tag=0    a term, which consists of                                parseTerm
- *   5:tag      a {@link Fact}: something that a call reports                  parseFact
- *   =0         a relation, with values or another fact as operand     parseValues, parseComparedFact
- * </pre>
- *
- * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that the call
- * reports the fact, that the fact can have the value, and that the terms can hold together. Each text that is passed
- * to {@code rejectUnless} or {@code unexpected} completes the message "found WORD, expected ...".
- *
- * @param variables the values of each variable
- * @param labels the name of each call, by default its number
- * @param anyLines the indexes of the lines {@code any}, which stand for arbitrary calls
- * @param cases the test's cases, before calls are chosen for {@code any}
- * @param sizes computes symbolic sizes such as {@code 2*cont}, where {@code cont} is the pages in a contpte block
+ * Parses a test's claims and {@code show} lines. A term that could never match would make a {@code forbid} pass
+ * silently, so it checks that the call reports the fact, that the fact can have the value, and that the terms can hold
+ * together. {@code cases} have no calls for {@code any} yet.
  */
 record ClaimParser(
         Map<String, List<String>> variables,
@@ -52,7 +31,6 @@ record ClaimParser(
     private static final Pattern TERM =
             Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
 
-    /** Parses the words of a line, the first of which names its kind. Throws {@link BadInput} at the first mistake. */
     Claim parse(Claim.Kind kind, List<LitmusWord> words) {
         Map<String, List<String>> selectedValues = new HashMap<>();
         List<LitmusWord> termWords = new ArrayList<>();
@@ -79,7 +57,7 @@ record ClaimParser(
         return new Claim(line.line(), line.text(), kind, selectedValues, terms);
     }
 
-    /** False if no outcome can match. The terms of one call are about one page; results and measures have no page. */
+    /** The terms of one call are about one page; results and measures have no page. */
     private static boolean canMatch(List<Claim.Term> terms, Litmus.Case testCase) {
         Map<Integer, List<Claim.Term>> groups = terms.stream().collect(Collectors.groupingBy(term -> {
             Fact.Type type = term.fact().type();
@@ -126,7 +104,7 @@ record ClaimParser(
         return possible.values().stream().noneMatch(List::isEmpty);
     }
 
-    /** Values among which the terms have a solution if they have any. Each comparison can move a number by one. */
+    /** If the terms have a solution, they have one among these values. Each comparison can move a number by one. */
     private static Set<String> candidateValues(List<Claim.Term> terms, Litmus.Case testCase) {
         Set<String> values = new HashSet<>(RunOutcome.SIGNALS);
         values.addAll(List.of(RunOutcome.YES, RunOutcome.NO, RunOutcome.NOTHING, "0"));
@@ -139,7 +117,6 @@ record ClaimParser(
         return values;
     }
 
-    /** Parses a word such as {@code n=1..3}, which restricts the claim to some values of a variable. */
     private void addSelection(LitmusWord word, Map<String, List<String>> selectedValues) {
         String[] sides = word.text().split("=", 2);
         String variable = sides[0];
@@ -156,8 +133,8 @@ record ClaimParser(
     }
 
     /**
-     * Returns a selected value in the spelling of the variable's {@code for} line. For example, {@code for n in 1..16}
-     * declares numbers. The selection {@code n=cont} is then evaluated, and gives 16 with 4K pages.
+     * Returns a value as the {@code for} line spells it: after {@code for n in 1..16}, {@code n=cont} gives 16 with 4K
+     * pages.
      */
     private String findDeclaredValue(LitmusWord word, String value, List<String> declared) {
         if (declared.contains(value)) {
@@ -168,10 +145,7 @@ record ClaimParser(
         return number;
     }
 
-    /**
-     * Parses a word of a {@code show} line. For example, {@code 5:tag,data} names two facts of call 5. Throws
-     * {@link BadInput} at a mistake.
-     */
+    /** For example, {@code 5:tag,data} names two facts of call 5. */
     List<Fact> parseShow(LitmusWord word) {
         String[] sides = word.text().split(":", 2);
         word.rejectUnless(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
@@ -180,11 +154,10 @@ record ClaimParser(
                 .toList();
     }
 
-    /** Parses a word such as {@code 5:tag=0}. */
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
         word.rejectUnless(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
-        // These two groups always match. String.valueOf only tells the nullness checker so.
+        // These groups always match. String.valueOf only tells the nullness checker so.
         String label = String.valueOf(parts.group("call"));
         String factName = String.valueOf(parts.group("fact"));
         Fact fact = parseFact(word, label, factName, selectedCases);
@@ -195,7 +168,7 @@ record ClaimParser(
                 "=, since " + fact.name() + " is no number");
         // A bare fact, such as 5:dirty, means 5:dirty=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), RunOutcome.YES);
-        boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
+        boolean isOperandAFact = operand.contains(":");
         if (isOperandAFact) {
             Fact compared = parseComparedFact(word, fact, operand, selectedCases);
             return new Claim.Term(fact, negated, relation, Map.of(), compared);
@@ -204,10 +177,7 @@ record ClaimParser(
         return new Claim.Term(fact, negated, relation, values, /* comparedFact= */ null);
     }
 
-    /**
-     * Parses an operand once for each case, because it may contain variables. For example, {@code $n} gives
-     * {@code [1]} for the case {@code {n=1}}, and {@code [2]} for the case {@code {n=2}}.
-     */
+    /** Parses an operand once for each case, because it may contain variables. */
     private Map<Map<String, String>, List<String>> parseValuesByCase(
             LitmusWord word, Fact fact, Claim.Relation relation, String operand, List<Litmus.Case> selectedCases) {
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
@@ -230,9 +200,7 @@ record ClaimParser(
         });
     }
 
-    /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
-        // Turn sizes such as cont into numbers (a folio order or a count of pages), and then expand the ranges.
         UnaryOperator<String> evaluateSize =
                 fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages;
         List<String> values = word.parseOrReject(() -> Ranges.expand(Sizes.evaluateEach(operand, evaluateSize)));
@@ -246,13 +214,11 @@ record ClaimParser(
         return values;
     }
 
-    /** Parses the right side of a term that compares two facts, such as {@code 5:tag=3:tag}. */
     private Fact parseComparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> selectedCases) {
         String[] sides = text.split(":", 2);
         Fact right = parseFact(word, sides[0], sides[1], selectedCases);
         word.rejectUnless(left.type() == right.type(), "two facts of one kind");
-        // A call has a single result, and a single value of each measure (a cost or counter, such as 5:faults). Other
-        // facts are compared page by page, so the two calls must have the same type and length.
+        // Other facts than results and measures are compared page by page, so the calls need the same type and length.
         if (left.type() == Fact.Type.MEASURE || left.type() == Fact.Type.RESULT) {
             return right;
         }
@@ -265,7 +231,6 @@ record ClaimParser(
         return right;
     }
 
-    /** Finds the call with this label, and checks that it reports the named fact in each of the cases. */
     private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> selectedCases) {
         int call = labels.indexOf(label);
         word.rejectUnless(call >= 0, "one of the calls " + Ranges.text(labels));
@@ -275,7 +240,6 @@ record ClaimParser(
         return fact;
     }
 
-    /** Throws {@link BadInput} unless the fact's call reports that fact in this program. */
     private static void checkReported(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
         List<String> reported = RunOutcome.factNamesShownBy(call);
@@ -295,15 +259,12 @@ record ClaimParser(
         }
     }
 
-    /**
-     * The argument {@code fail-nth} makes an allocation fail. pagetwin then repeats some calls, so they have no single
-     * result that a claim could be about.
-     */
+    /** With {@code fail-nth}, pagetwin repeats some calls, so they have no single result for a claim. */
     private static void checkNotRetried(LitmusWord word, Call call, Program program) {
         if (!Variant.isRetriedAfterInjectedFailure(program, call)) {
             return;
         }
-        // With the setting unchecked=yes, a kernel repeats only fork. Tell the user if that would help.
+        // With unchecked=yes, a kernel repeats only fork.
         boolean uncheckedWouldHelp = !Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call);
         String hint = uncheckedWouldHelp ? " (on a kernel, not with setup unchecked=yes)" : "";
         throw word.unexpected(

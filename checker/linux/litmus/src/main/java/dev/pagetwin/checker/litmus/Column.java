@@ -5,13 +5,13 @@ import java.util.List;
 
 /** The runs of a litmus test on one kernel or design: a column of the table of outcomes. */
 public interface Column {
-    /** The runs of a case. A case that has not run has no outcomes. */
+    /** A case that has not run has no outcomes. */
     CaseRuns runsOf(Litmus.Case testCase);
 
     /** Whether each run of a case was made, and has an outcome. */
     boolean isComplete(Litmus.Case testCase);
 
-    /** What sets a run with an outcome apart from the other runs of its case. May be empty. */
+    /** What sets a run with this outcome apart from the other runs of its case. May be empty. */
     String describeRun(Litmus.Case testCase, RunOutcome outcome);
 
     /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */
@@ -25,10 +25,6 @@ public interface Column {
      */
     List<String> releases();
 
-    /**
-     * Explains why the model does not know a fact in some cases: one sentence for each known difference from Linux that
-     * their runs have met.
-     */
     default List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
         return List.of();
     }

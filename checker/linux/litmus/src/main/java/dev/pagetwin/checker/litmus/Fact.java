@@ -10,19 +10,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Names one thing that a call reports in a litmus test (a short program of system calls). Examples are the call's
- * result, the tag that it has read, or a bit of a PTE. A test writes {@code 5:tag} for the tag that its fifth call
- * reads.
- *
- * <p>A fact holds no value itself. The values are in a {@link RunOutcome}, which has everything that one run has
- * reported. There a fact has a value for each page that the call covers, or for each granule (16 bytes with one tag).
- *
- * @param call the index of the call, from 0. So it is 4 for {@code 5:tag}
+ * Names a fact: {@code 5:tag} is the tag that the fifth call reads, and has the {@code call} 4. A {@link RunOutcome}
+ * has its values, one for each page or granule.
  */
 public record Fact(int call, String name) {
-    /** The kinds of fact. Each constant gives its {@link #range}, and its {@link #usual} value if it has one. */
     enum Type {
-        /** What the call returns. It may also be the name of an error. */
+        /** What the call returns, or the name of an error. */
         RESULT("0.." + Arg.PAGES.max(), "0"),
         SIGNAL(String.join(",", RunOutcome.SIGNALS), RunOutcome.signalName(Observation.Fault.NONE)),
         /** The byte that fills a granule. The highest value, {@code TORN}, stands for a mix of bytes or hwpoison. */
@@ -32,16 +25,16 @@ public record Fact(int call, String name) {
         NODE("0,1", "0"),
         /** How many users a page or a swap slot has. */
         USER_COUNT("0.." + Arg.PAGES.max(), "0"),
-        /** The order of a folio: it has 2 to the power of this many pages. With 4K pages, order 18 is 1 GB. */
+        /** A folio's order. With 4K pages, order 18 is 1 GB. */
         ORDER("0..18"),
         /** A cost or a counter, such as the number of page faults. */
         MEASURE("a number"),
         FLAG(RunOutcome.YES + "," + RunOutcome.NO);
 
-        /** The possible values, as a list such as {@code 0,1} or {@code 0..18}. For {@link #MEASURE}, a description. */
+        /** A list such as {@code 0,1} or {@code 0..18}; for {@link #MEASURE}, a description. */
         private final String range;
 
-        /** The unremarkable value. A table omits a fact that always has it, unless the test asks for the fact. */
+        /** A table omits a fact that always has this value, unless the test asks for the fact. */
         private final String usual;
 
         /** A type of which every value is worth printing. */
@@ -67,13 +60,11 @@ public record Fact(int call, String name) {
                     .allMatch(value -> possible.contains(value) || (this == RESULT && Errno.isName(value)));
         }
 
-        /** The possible values, for an error message. */
         String expected() {
             return this == RESULT ? range + " or an error such as EINVAL" : range;
         }
     }
 
-    /** All facts that occur in the outcomes. The facts of a call keep their order. */
     public static Set<Fact> allIn(Collection<RunOutcome> outcomes) {
         Set<Fact> facts = new LinkedHashSet<>();
         for (RunOutcome outcome : outcomes) {
@@ -90,15 +81,10 @@ public record Fact(int call, String name) {
         return value.matches("-?\\d{1,18}");
     }
 
-    /**
-     * Whether this fact is unknown for at least one page in at least one of the outcomes. A value is unknown if the
-     * kernel does not report it, or pagetwin's model cannot tell it.
-     */
     public boolean isUnknownIn(Collection<RunOutcome> outcomes) {
         return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(RunOutcome.UNKNOWN));
     }
 
-    /** Whether this fact is unknown for every page of an outcome. */
     boolean isWhollyUnknownIn(RunOutcome outcome) {
         return isAlways(RunOutcome.UNKNOWN, outcome);
     }
@@ -109,7 +95,7 @@ public record Fact(int call, String name) {
                 && valueIn(outcome, page).equals(RunOutcome.NOTHING);
     }
 
-    /** Whether an outcome can have this value. For a result, {@link RunOutcome#NOTHING} stands for any other error. */
+    /** For a result, {@link RunOutcome#NOTHING} stands for any other error. */
     boolean canBe(String value) {
         boolean isCount = isNumber(value) && !value.startsWith("-");
         boolean isNothing = value.equals(RunOutcome.NOTHING);
@@ -144,10 +130,9 @@ public record Fact(int call, String name) {
         return outcome.factsByCall().get(call).containsKey(name);
     }
 
-    /** The value for one page or granule. If the fact has a single value, that value applies to every page. */
+    /** A single value applies to every page. */
     String valueIn(RunOutcome outcome, int page) {
         List<String> values = valuesIn(outcome);
-        // The list starts over at its end. For a single value, the index is thus always 0.
         return values.get(page % values.size());
     }
 

@@ -17,20 +17,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A table that shows side by side what one litmus test does on several kernels and designs, with a column for each. A
- * litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A design is an
- * implementation that runs on pagetwin's model. The columns are independent, and their page sizes may differ.
- *
- * <p>Each row counts the runs with one <em>outcome</em>. An outcome is made of the <em>facts</em> that the calls have
- * reported, such as their results. If a design is in the table, facts that only some outcomes know are usually hidden.
- * {@link ColumnComparison} finds these facts, and decides whether the columns differ.
- *
- * <p>A row is marked as a <em>gap</em> in the model if a real kernel has its outcome, but the model does not allow it.
+ * Shows what one litmus test does on several kernels and designs, whose page sizes may differ. A row is marked as a gap
+ * if a real kernel has its outcome, but the model does not allow it.
  */
 public final class JointTable {
-    /** A column. {@code table} holds the runs on this column's design or kernel alone. */
     private record HeadedColumn(String heading, OutcomeTable<?> table) {
-        /** The runs of this column's design or kernel. */
         Column runs() {
             return table.tested();
         }
@@ -40,10 +31,8 @@ public final class JointTable {
 
     private final ModelGaps gaps = new ModelGaps();
 
-    /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
         columns.add(new HeadedColumn(heading, table));
-        // false sorts before true, so the designs (isModel) come first.
         columns.sort(Comparator.comparing(column -> !column.runs().isModel()));
     }
 
@@ -52,12 +41,10 @@ public final class JointTable {
     }
 
     /**
-     * Finds the gaps. This treats every column as a real kernel's, so call it after adding the kernels, and before
-     * adding the designs.
+     * Treats every column as a kernel's, so call this before adding the designs. Skips other page sizes than the
+     * model's {@code pageSize}.
      *
-     * @param pageSize the model's page size. Kernels with another page size are not compared
-     * @param allowedByCaseAndRelease given a case and a Linux release such as "6.12", returns every outcome that the
-     *     model allows with pagetwin's own implementation. The list is empty if these outcomes are not known
+     * @param allowedByCaseAndRelease the outcomes that the reference allows; empty if they are not known
      */
     public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<RunOutcome>> allowedByCaseAndRelease) {
         for (HeadedColumn column : columns) {
@@ -67,7 +54,6 @@ public final class JointTable {
         }
     }
 
-    /** Whether a kernel has had an outcome in this case that the model does not allow. */
     public boolean hasGap(Litmus.Case testCase) {
         return gaps.hasGap(testCase);
     }
@@ -76,7 +62,6 @@ public final class JointTable {
         return gaps.casesWithGaps() > 0;
     }
 
-    /** Says in how many cases the columns have different outcomes. */
     public String summary() {
         if (columns.size() == 1) {
             return "only " + columns.get(0).heading + " has outcomes to show";
@@ -98,7 +83,6 @@ public final class JointTable {
         return parts.toString();
     }
 
-    /** The text to print: the test's question, the table, and notes on gaps and hidden facts. */
     public List<String> lines() {
         Litmus test = test();
         ColumnComparison comparison = compareColumns(test);
@@ -106,7 +90,6 @@ public final class JointTable {
         List<String> lines = new ArrayList<>(test.questionLines());
         lines.addAll(renderer(test, comparison).lines());
         if (hasGaps()) {
-            // Name each fact by the label of its call and by its own name, as in "label:fact".
             String names = gaps.differingFacts().stream()
                     .map(fact -> test.labels().get(fact.call()) + ":" + fact.name())
                     .collect(Collectors.joining(" "));
@@ -121,7 +104,6 @@ public final class JointTable {
         return lines;
     }
 
-    /** The table for JSON and HTML. */
     public OutcomeRows forReports() {
         Litmus test = test();
         return renderer(test, compareColumns(test)).forReports();
@@ -141,7 +123,6 @@ public final class JointTable {
         return ColumnComparison.of(test, compared, /* alwaysShown= */ gaps.differingFacts());
     }
 
-    /** Groups the outcomes into rows, without the hidden facts, and returns the object that prints the rows. */
     private OutcomeText renderer(Litmus test, ColumnComparison comparison) {
         Map<Object, List<CaseRuns>> cacheByCaseKey = new HashMap<>();
         Function<Litmus.Case, List<CaseRuns>> shownRuns =
@@ -151,7 +132,6 @@ public final class JointTable {
         return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);
     }
 
-    /** The remark at the end of a row. {@code shown} is the row's outcome, without the hidden facts. */
     private RowRemark remarkFor(Litmus.Case testCase, RunOutcome shown, ColumnComparison comparison) {
         if (gaps.isGap(testCase, shown, comparison.hidden())) {
             return RowRemark.GAP;

@@ -19,8 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A parsed litmus test: a short program of system calls and memory accesses, with assertions about what they report. It
- * can run on a real kernel, or on pagetwin's model. For example:
+ * A parsed litmus test. For example:
  *
  * <pre>
  * # Do tags survive swap?
@@ -32,24 +31,11 @@ import java.util.stream.Collectors;
  * require 4:tag=$n
  * </pre>
  *
- * <p>This test maps a page with MTE, stores the tag {@code n}, swaps the page out, and loads the tag. The last line is
- * an assertion, called a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. Something that a call
- * reports, such as {@code 4:tag}, is a {@link Fact}. All facts of one run are its <em>outcome</em>.
+ * <p>The cases that differ only in the calls chosen for {@code any} are a family.
  *
- * <p>The test has a {@link Case}, a concrete program, for each combination of the variables' values: three in the
- * example. A test may also have a line {@code any}, which stands for an arbitrary call. Each choice of that call then
- * gives a separate case. The cases that differ only in that choice are a <em>family</em>.
- *
- * @param name the name of the test's file
- * @param text the contents of that file
- * @param pageSize in bytes. It decides how many pages a test means by {@code cont} (a contpte block) and {@code pmd}
+ * @param pageSize in bytes; decides how many pages {@code cont} and {@code pmd} are
  * @param question the first paragraph of the comment at the top of the file, or empty
- * @param labels the name of each call, by default its number
- * @param callTexts the text of each call, with its variables
- * @param cases one for each combination of the variables' values, and each choice of {@code any}
- * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
- * @param partlyRunnableFamilies the families in which some choices for {@code any} were skipped, because they cannot
- *     run. Each family is given by the values of its variables, such as {@code {n=1}}
+ * @param partlyRunnableFamilies the variables' values of the families in which some choices cannot run
  */
 public record Litmus(
         String name,
@@ -66,20 +52,11 @@ public record Litmus(
     /** The most cases that a test may have before its {@code any} lines are expanded. */
     static final int MAX_CASES = Ranges.MAX_VALUES;
 
-    /** Matches a {@code setup} line that has {@code swap=} outside a comment. */
     private static final Pattern NAMES_SWAP = Pattern.compile("(?m)^\\s*setup\\s[^#\\n]*\\bswap=");
 
     /**
-     * One concrete program of a test.
-     *
-     * @param valueByVariable the value of each variable, in the order of the file
-     * @param sweptFailureCall the index of the call with {@code fail-nth=*}, or {@link Program#NO_CALL}. To
-     *     <em>sweep</em> is to try every value for the {@code *}: one run fails the call's first allocation, the next
-     *     run its second, and so on
-     * @param sweptDelayCall the index of the call with {@code delay=*}, or {@link Program#NO_CALL}. Each run preempts
-     *     that call at another point
-     * @param facts the facts that the test names in its claims and {@code show} lines
-     * @param anyChoice the calls that stand for the {@code any} lines
+     * One concrete program of a test. The swept calls are the indexes of those with {@code fail-nth=*} and
+     * {@code delay=*}, or {@link Program#NO_CALL}.
      */
     public record Case(
             Map<String, String> valueByVariable,
@@ -88,7 +65,6 @@ public record Litmus(
             int sweptDelayCall,
             NamedFacts facts,
             AnyChoice anyChoice) {
-        /** A case of a test without {@code any}. */
         public Case(
                 Map<String, String> valueByVariable,
                 Program program,
@@ -98,7 +74,7 @@ public record Litmus(
             this(valueByVariable, program, sweptFailureCall, sweptDelayCall, facts, AnyChoice.NONE);
         }
 
-        /** In a test with {@code any}, a case ends with extra reads of all pages. Returns the program without them. */
+        /** In a test with {@code any}, a case ends with extra reads of all pages. */
         public Program programWithoutFinalReads() {
             if (!anyChoice.hasWildcardLine()) {
                 return program;
@@ -110,25 +86,18 @@ public record Litmus(
             return program.firstCalls(keptCallsOfFile + callsForAnyLines);
         }
 
-        /**
-         * A map key that identifies the case within its test. The case itself would not do, because its program changes
-         * with the page size.
-         */
+        /** The case itself is no key, because its program changes with the page size. */
         public Object key() {
             return List.of(valueByVariable, anyChoice);
         }
 
-        /**
-         * The facts that the test names, with their calls numbered as in the test's file. The numbers in the program
-         * can differ, because the calls that replace an {@code any} line shift the later calls.
-         */
+        /** Numbers the calls as in the file, and not as in the program, where {@code any} shifts them. */
         public List<Fact> factsNamedInFile() {
             return facts.named().stream()
                     .map(fact -> new Fact(anyChoice.indexInFile(fact.call()), fact.name()))
                     .toList();
         }
 
-        /** This case with calls added or removed at its end. */
         public Case withProgram(Program changed) {
             return new Case(valueByVariable, changed, sweptFailureCall, sweptDelayCall, facts, anyChoice);
         }
@@ -138,9 +107,7 @@ public record Litmus(
         }
 
         /**
-         * Whether the case's outcomes can be compared between two kernel builds. They cannot if the case has a fixed
-         * {@code delay} or {@code fail-nth}, because the same number hits a different place in each build. With {@code
-         * *} instead of a number, all places are tried, and the outcomes can be compared.
+         * A fixed {@code delay} or {@code fail-nth} hits a different place in each build. A {@code *} tries all places.
          */
         public boolean isComparableAcrossBuilds() {
             for (int i = 0; i < program.calls().size(); i++) {
@@ -157,16 +124,13 @@ public record Litmus(
             if (call.has(Arg.RESUME)) {
                 return true; // resume= is a fixed time too: how long the preempted thread waits
             }
-            // A racing thread starts, or SIGKILL arrives, after a delay. That is fixed, unless the call has delay=*.
+            // A racing thread starts, or SIGKILL arrives, after a delay, which is fixed unless the call has delay=*.
             boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
             boolean onlySleeps = call.type() == CallType.SLEEP;
             return isInterrupted && !onlySleeps && index != sweptDelayCall;
         }
 
-        /**
-         * Whether this case's variables have allowed values. For example, {@code {n=[1, 2]}} demands that {@code n} is
-         * 1 or 2. A variable that is not in the map may have any value.
-         */
+        /** A variable that is not in the map may have any value. */
         boolean hasValuesAmong(Map<String, List<String>> allowedValues) {
             return allowedValues.entrySet().stream()
                     .allMatch(
@@ -175,8 +139,7 @@ public record Litmus(
     }
 
     /**
-     * Parses the text of a file. Whether a test is valid can depend on the page size, so this tries each page size from
-     * the smallest up, and uses the first that works.
+     * Validity can depend on the page size, so this uses the smallest that works.
      *
      * @throws BadInput with file, line, column, what was found and what was expected
      */
@@ -193,7 +156,7 @@ public record Litmus(
     }
 
     /**
-     * Parses this test again for a page size in bytes, which changes the sizes {@code cont} and {@code pmd}.
+     * Parses the test again, since the page size changes {@code cont} and {@code pmd}.
      *
      * @throws BadInput if the test cannot run with those sizes
      */
@@ -201,16 +164,10 @@ public record Litmus(
         return bytes == pageSize ? this : new LitmusParser(name, new Sizes(bytes)).parse(text);
     }
 
-    /** This test with only some of its cases. */
     public Litmus withCases(List<Case> kept) {
         return new Litmus(name, text, pageSize, question, labels, callTexts, kept, claims, partlyRunnableFamilies);
     }
 
-    /**
-     * This test with only the cases that can run.
-     *
-     * @param affectedFamilies the families that have a case that cannot run, each given by the values of its variables
-     */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> affectedFamilies) {
         // A family without a runnable case is gone altogether, so remember only the others.
         Set<Map<String, String>> incompleteFamilies = runnable.stream()
@@ -220,37 +177,29 @@ public record Litmus(
         return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, incompleteFamilies);
     }
 
-    /** Whether this case's family had further choices for {@code any}, which were skipped because they cannot run. */
     boolean hasSkippedChoicesFor(Case testCase) {
         return partlyRunnableFamilies.contains(testCase.valueByVariable());
     }
 
-    /**
-     * Whether the {@code setup} line, which has the kernel's settings, names a swap device. This looks at the text,
-     * because the default is zram: after parsing, {@code swap=zram} looks the same as no {@code swap=} at all.
-     */
+    /** Looks at the text, because after parsing, {@code swap=zram} looks the same as the default. */
     public boolean namesSwap() {
         return NAMES_SWAP.matcher(text).find();
     }
 
-    /** Whether a call has {@code delay=*}. */
     public boolean sweepsDelay() {
         return cases.stream().anyMatch(testCase -> testCase.sweptDelayCall != Program.NO_CALL);
     }
 
-    /** Whether the test has a line {@code any}. */
     public boolean hasWildcardLine() {
         return !cases.isEmpty() && cases.get(0).anyChoice.hasWildcardLine();
     }
 
-    /** The {@code assume} lines for a case. A line such as {@code assume n=1 ...} is only for the cases with n=1. */
     List<Claim> preconditionsOf(Case testCase) {
         return claims.stream()
                 .filter(claim -> claim.kind() == Claim.Kind.ASSUME && testCase.hasValuesAmong(claim.selectedValues()))
                 .toList();
     }
 
-    /** Whether an outcome is known to break a precondition of the test, an {@code assume} line. */
     public boolean breaksAssumption(Case testCase, RunOutcome outcome) {
         List<RunOutcome> outcomes = List.of(outcome);
         for (Claim claim : preconditionsOf(testCase)) {
@@ -263,20 +212,15 @@ public record Litmus(
         return false;
     }
 
-    /** The {@link #question}, wrapped into lines to print above a result. Empty if there is none. */
     public List<String> questionLines() {
         return question.isEmpty() ? List.of() : Wrap.words("  ", Output.oneLine(question));
     }
 
-    /** The name without its directory. */
     public String fileName() {
         return String.valueOf(Path.of(name).getFileName());
     }
 
-    /**
-     * Describes a set of cases for a message, such as {@code n=1,2 any: fork; n=3 any: mlock}. Empty if the test has
-     * neither variables nor {@code any}.
-     */
+    /** For example {@code n=1,2 any: fork; n=3 any: mlock}. Empty if the test has neither variables nor {@code any}. */
     public String describe(List<Case> described) {
         if (!hasWildcardLine()) {
             return describeVariables(described);
@@ -286,7 +230,7 @@ public record Litmus(
         for (List<Case> family : families(described)) {
             String choices =
                     AnyChoice.describe(family.stream().map(Case::anyChoice).toList());
-            Case representative = family.get(0); // all cases of a family have the same values
+            Case representative = family.get(0);
             casesByChoices.computeIfAbsent(choices, _ -> new ArrayList<>()).add(representative);
         }
         StringJoiner entries = new StringJoiner("; ");
@@ -294,7 +238,6 @@ public record Litmus(
         return entries.toString();
     }
 
-    /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
     public static Collection<List<Case>> families(List<Case> cases) {
         Map<Map<String, String>, List<Case>> byValues = new LinkedHashMap<>();
         cases.forEach(testCase -> byValues.computeIfAbsent(testCase.valueByVariable, _ -> new ArrayList<>())
@@ -302,7 +245,7 @@ public record Litmus(
         return byValues.values();
     }
 
-    /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
+    /** For example {@code to=33..47 n=1,15}. Empty if there is no variable. */
     public String describeVariables(List<Case> described) {
         List<String> variables = List.copyOf(cases.get(0).valueByVariable.keySet());
         return String.join(

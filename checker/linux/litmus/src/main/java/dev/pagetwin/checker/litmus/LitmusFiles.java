@@ -7,7 +7,6 @@ import dev.pagetwin.checker.model.cex.CexTextRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads litmus tests from files. */
 public final class LitmusFiles {
     private LitmusFiles() {}
 

@@ -11,38 +11,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Parses the text of one litmus test, a short program of system calls with assertions, into a {@link Litmus}. Use a new
- * parser for each text.
- *
- * <p>Here is a line of each kind:
- *
- * <pre>
- * for n in 1..4      declares a variable
- * setup swap=zram    chooses the kernel's settings
- * mmap len=$n        makes a call
- * any 2              stands for every sequence of up to 2 calls
- * require 5:tag=1    a "claim": asserts that call 5 reads the tag 1
- * show 5:faults      asks to print a "fact", which is something that a call reports
- * </pre>
- *
- * <p>The parser first sorts the lines by kind. Then it builds one <em>case</em>, a concrete program, for each
- * combination of the variables' values, and parses the claims against these cases. So a mistake in any case shows
- * before a kernel is built.
- *
- * <p>{@code word.rejectUnless(condition, text)} throws the error "found WORD, expected TEXT" if the condition is false.
+ * Parses one litmus test; use a new parser for each text. It builds every case, so that a mistake in any shows before a
+ * kernel is built.
  */
 final class LitmusParser {
-    /**
-     * The most calls in a test. A real kernel can be given 4095, but pagetwin needs room for calls of its own, which it
-     * adds when it tries each timing of a race ({@code delay=*}).
-     */
+    /** A kernel can be given 4095 calls, but {@code delay=*} needs room for calls of pagetwin's own. */
     private static final int MAX_CALLS = 2048;
 
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
-    /** The name of the test's file. */
     private final String name;
-    /** Computes symbolic sizes for one page size. An example is {@code 2*cont}, the pages in two contpte blocks. */
     private final Sizes sizes;
 
     private final LitmusVariables variables;
@@ -52,9 +30,7 @@ final class LitmusParser {
 
     private final List<List<LitmusWord>> callLines = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
-    /** The words of all {@code show} lines, without the keyword. */
     private final List<LitmusWord> showWords = new ArrayList<>();
-    /** The {@code any} lines, by their index in {@link #callLines}. */
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
 
     private List<LitmusWord> setupLine = List.of();
@@ -73,7 +49,6 @@ final class LitmusParser {
                 addLine(words);
             }
         }
-        // A test needs at least one call that is not "any". The error is reported at the end of the file.
         LitmusWord endOfFile = new LitmusWord(name, lines.size() + 1, /* column= */ 1, "the end of the file");
         endOfFile.rejectUnless(callLines.size() > anyLines.size(), "a call such as mmap");
 
@@ -100,7 +75,6 @@ final class LitmusParser {
                 /* partlyRunnableFamilies= */ Set.of());
     }
 
-    /** The text of each call line. An {@code any} line appears as it was written, and not as its placeholder call. */
     private List<String> callTexts() {
         List<String> texts = new ArrayList<>();
         callLines.forEach(words -> texts.add(LitmusWord.join(words).text()));
@@ -108,7 +82,6 @@ final class LitmusParser {
         return texts;
     }
 
-    /** Tells a case which facts it must report: the facts of {@code show} lines, and those that its claims mention. */
     private static Litmus.Case withFactsToReport(Litmus.Case testCase, List<Fact> shown, List<Claim> claims) {
         List<Fact> claimed = claims.stream()
                 .filter(claim -> claim.appliesTo(testCase))
@@ -117,7 +90,6 @@ final class LitmusParser {
         return testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimed));
     }
 
-    /** The question that the test asks, which is the first paragraph of the comment at the top of the file. */
     private static String question(List<String> lines) {
         return lines.stream()
                 .takeWhile(line -> line.startsWith("#"))
@@ -152,10 +124,9 @@ final class LitmusParser {
         }
     }
 
-    /** Adds a call. A label such as {@code 5} or {@code a:} may come before it. */
     private void addCall(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
-        // The user may have passed a counterexample file by mistake. Such a file has a header that starts with "cex".
+        // The user may have passed a counterexample by mistake, whose header starts with "cex".
         boolean isCexHeader = first.text().equals("cex");
         first.rejectUnless(!isCexHeader, "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
@@ -181,7 +152,6 @@ final class LitmusParser {
         int maxCalls =
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
         anyLines.put(callLines.size(), new AnyExpander.AnyLine(line, maxCalls));
-        // A call that does nothing holds the line's place until AnyExpander replaces it.
         LitmusWord placeholder = new LitmusWord(name, line.line(), line.column(), AnyExpander.PLACEHOLDER.text());
         callLines.add(List.of(placeholder));
     }

@@ -8,14 +8,11 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * A word in the file of a litmus test (a short program of system calls), with its position. The parsers use it to
- * report a mistake at that position. Lines and columns count from 1.
- */
+/** A word of a litmus test, with its position for error messages. Lines and columns count from 1. */
 record LitmusWord(String file, int line, int column, String text) {
     private static final Pattern WORD = Pattern.compile("\\S+");
 
-    /** Splits a line into words. A comment, from {@code #} to the end of the line, is dropped. */
+    /** A comment, from {@code #} to the end of the line, is dropped. */
     static List<LitmusWord> split(String file, int line, String text) {
         try {
             return WORD.matcher(CexTextRules.withoutComment(file, line, text))
@@ -27,10 +24,7 @@ record LitmusWord(String file, int line, int column, String text) {
         }
     }
 
-    /**
-     * The word at an index. If the line has too few words, returns a stand-in just after the last word. An error at the
-     * stand-in reads "found the end of the line, expected ...".
-     */
+    /** If the line is too short, returns a stand-in whose errors read "found the end of the line, expected ...". */
     static LitmusWord wordOrEndOfLine(List<LitmusWord> words, int index) {
         if (index < words.size()) {
             return words.get(index);
@@ -45,12 +39,10 @@ record LitmusWord(String file, int line, int column, String text) {
                 .withTextAt(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
     }
 
-    /** A word with another text, on the same line, and {@code offset} columns to the right of this word. */
     LitmusWord withTextAt(int offset, String otherText) {
         return new LitmusWord(file, line, column + offset, otherText);
     }
 
-    /** Unless {@code holds} is true, throws a {@link BadInput} that says "found WORD, expected ...". */
     void rejectUnless(boolean holds, String expected) {
         if (!holds) {
             throw unexpected(expected);
@@ -65,7 +57,6 @@ record LitmusWord(String file, int line, int column, String text) {
         return new BadInput(place() + ": " + message);
     }
 
-    /** Runs a parser, and turns its {@link IllegalArgumentException} into a {@link BadInput} at this word. */
     <T> T parseOrReject(Supplier<T> parser) {
         try {
             return parser.get();

@@ -11,21 +11,11 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Identifies one row in the table that is printed for a litmus test ({@link OutcomeTable} or {@link JointTable}).
- *
- * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. An
- * <em>outcome</em> is what the calls have reported in one run. The table has a column for each kernel or model that has
- * run the test, and each row counts the runs with one outcome. Several cases share a row if their keys are equal.
- *
- * @param release usually empty. pagetwin's model can imitate several Linux releases. If it has the outcome for only one
- *     of them, this is that release
- * @param seenBy for each column, whether it has had the outcome in the row's cases
- * @param runBy for each column, whether it has run the row's cases at all
+ * Identifies a row of a table of outcomes. Cases with equal keys share a row. {@code release} is the only Linux release
+ * for which the model has the outcome, or empty. {@code seenBy} and {@code runBy} have an element for each column.
  */
 record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<Boolean> seenBy, List<Boolean> runBy) {
-    /** The remark at the end of a row. The "base" is the kernel without the patch that is being tested. */
     enum RowRemark {
-        /** There is nothing to remark: for example, the base and the patched kernel both have the outcome. */
         NONE(""),
         ONLY_ON_BASE("only on the base"),
         ONLY_WITH_PATCH("only with the patch"),
@@ -41,12 +31,6 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
         }
     }
 
-    /**
-     * Groups the outcomes of all cases into rows, each with the cases that have it.
-     *
-     * @param runsOf gives the runs of a case in each column
-     * @param remarkOf gives the remark for an outcome of a case
-     */
     static Map<OutcomeRowKey, List<Litmus.Case>> groupIntoRows(
             Litmus test,
             Function<Litmus.Case, List<CaseRuns>> runsOf,
@@ -69,10 +53,7 @@ record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<
         return rows;
     }
 
-    /**
-     * The Linux release to which an outcome is specific in some column, or an empty string if there is none. If the
-     * columns name different releases, this takes the last in alphabetical order.
-     */
+    /** Empty if there is none. If the columns name different releases, takes the last in alphabetical order. */
     private static String onlyReleaseWith(RunOutcome outcome, List<CaseRuns> columns) {
         return columns.stream()
                 .map(runs -> runs.onlyReleaseWith(outcome))

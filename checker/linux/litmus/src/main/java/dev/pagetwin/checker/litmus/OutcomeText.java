@@ -10,47 +10,20 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Renders the results of a litmus test ({@link OutcomeTable} or {@link JointTable}), as text or as data for the JSON
- * and HTML reports.
- *
- * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. A
- * <em>fact</em> is something that a call reports, such as {@code tag=1}. All facts of one run are its <em>outcome</em>.
- *
- * <p>The table has a column for each kernel or model, and each row counts the runs with one outcome. In this example,
- * call 4 loads a tag, and reads 0 in three runs on the patched kernel:
- *
- * <pre>
- *   4: ldg
- *     base   patch  outcome
- *       10       7  4:tag=1
- *        0       3  4:tag=0 (only with the patch)
- * </pre>
- *
- * <p>To keep the rows short, a fact that all outcomes share is printed once, beside its call. {@link PrintedFacts}
- * decides which facts go where. A run that has failed a check has no outcome, and is counted in a row {@code FAILED}.
- */
+/** Renders a table of outcomes as text, or as data for the JSON and HTML reports. */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
 
-    /**
-     * The map key of a row of runs that have failed a check. Cases share a row only if the same columns have failed,
-     * for the same reason.
-     *
-     * @param failedInColumn for each column, whether it has failed for this reason; used only to compare keys
-     */
+    /** Cases share a row of failed runs only if the same columns have failed, for the same reason. */
     private record FailedRow(String reason, List<Boolean> failedInColumn) {}
 
     private final Litmus test;
     private final List<String> headings;
-    /** Gives the runs of a case as a list with one element for each column, in the order of {@link #headings}. */
     private final Function<Litmus.Case, List<CaseRuns>> runsByColumnOf;
-    /** The rows of outcomes, each with the cases that have it. */
     private final Map<OutcomeRowKey, List<Litmus.Case>> rows;
 
     private final PrintedFacts facts;
 
-    /** {@code runsByColumnOf} gives the runs of a case under each of the {@code headings}. */
     OutcomeText(
             Litmus test,
             List<String> headings,
@@ -64,7 +37,6 @@ final class OutcomeText {
                 test, rows.keySet().stream().map(OutcomeRowKey::outcome).toList());
     }
 
-    /** The table as text: the calls that have facts to print, the headings, and the rows. */
     List<String> lines() {
         Map<FailedRow, List<Litmus.Case>> failed = failedRows();
         if (rows.isEmpty() && failed.isEmpty()) {
@@ -78,14 +50,12 @@ final class OutcomeText {
             }
         }
         lines.add(aligned(headings) + "outcome");
-        // The text has the same rows as the JSON and HTML reports.
         for (OutcomeRows.Row row : forReports().rows()) {
             lines.addAll(Wrap.words(aligned(row.counts()), row.text()));
         }
         return lines;
     }
 
-    /** A call with its shared facts, such as {@code 4: ldg -> always tag=1}. A long line is wrapped. */
     private List<String> callLines(int call, String sharedFactsPrefix) {
         List<String> shared = facts.sharedTextsOf(call);
         String suffix = shared.isEmpty() ? "" : sharedFactsPrefix + String.join(" ", shared);
@@ -93,7 +63,6 @@ final class OutcomeText {
                 "  " + test.labels().get(call) + ": ", test.callTexts().get(call) + suffix);
     }
 
-    /** The table as data: the shared facts, the rows of outcomes, and then the rows of failed runs. */
     OutcomeRows forReports() {
         List<OutcomeRows.Row> shown = new ArrayList<>();
         rows.forEach((row, cases) -> shown.add(rowOfOutcome(row, cases)));
@@ -113,7 +82,6 @@ final class OutcomeText {
         return new OutcomeRows.Row(counts, /* facts= */ Map.of(), text + forCasesSuffix(cases));
     }
 
-    /** The rows for the runs that have failed a check, each with its cases. */
     private Map<FailedRow, List<Litmus.Case>> failedRows() {
         Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
@@ -135,10 +103,6 @@ final class OutcomeText {
         return failed;
     }
 
-    /**
-     * The text of a row: its varying facts, its cases, and any remark. If the model has the outcome only when it
-     * imitates one particular Linux release, the text names that release.
-     */
     private String rowText(OutcomeRowKey row, List<Litmus.Case> cases) {
         String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
         String remark = row.remark() == OutcomeRowKey.RowRemark.NONE ? "" : " (" + row.remark().text + ")";
@@ -161,7 +125,6 @@ final class OutcomeText {
         return sums;
     }
 
-    /** Right-aligns each cell under its heading. */
     private String aligned(List<String> cells) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
@@ -171,10 +134,6 @@ final class OutcomeText {
         return line + "  ";
     }
 
-    /**
-     * Names the cases of a row, as " for ...". Empty if the row applies to all cases, unless the test has a wildcard
-     * line. That is a line such as {@code any 2}, which stands for every sequence of up to two calls.
-     */
     private String forCasesSuffix(List<Litmus.Case> cases) {
         return test.hasWildcardLine() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }

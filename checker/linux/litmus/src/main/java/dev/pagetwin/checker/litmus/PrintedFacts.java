@@ -10,22 +10,13 @@ import java.util.Set;
 import java.util.StringJoiner;
 
 /**
- * Decides which facts the table of a litmus test prints, and where, for {@link OutcomeText}. A <em>fact</em> is
- * something that a call reports: {@code 4:tag=1} means that call 4 has read the tag 1. The facts of one run are its
- * <em>outcome</em>, and each row of the table is one outcome.
- *
- * <ul>
- *   <li>A <em>varying</em> fact differs between outcomes, and is printed in the rows.
- *   <li>A <em>shared</em> fact is equal in all outcomes that have its call, and is printed once, above the rows. Unless
- *       the test asks for it, it is left out if it is unknown or has its usual value, such as the result 0.
- * </ul>
+ * Decides where a table prints each fact. A varying fact is in the rows. A shared one is printed once, above them,
+ * unless it is unknown or usual and the test does not ask for it.
  */
 final class PrintedFacts {
     private final Litmus test;
-    /** The outcome of each row. */
     private final List<RunOutcome> outcomes;
 
-    /** The facts that the test asks for. They are printed even if they have their usual value. */
     private final Set<Fact> askedFacts = new HashSet<>();
 
     private final List<Fact> sharedFacts = new ArrayList<>();
@@ -46,23 +37,18 @@ final class PrintedFacts {
         }
     }
 
-    /**
-     * The outcomes in which a call was made. A call can be missing in a test with an {@code any} line, which stands for
-     * an arbitrary call. If that call is an exit, for example, the process's later calls are dropped.
-     */
+    /** A call can be missing after an {@code any} that is an exit. */
     private static List<RunOutcome> outcomesWithCall(int call, List<RunOutcome> outcomes) {
         return outcomes.stream()
                 .filter(outcome -> !outcome.factsByCall().get(call).isEmpty())
                 .toList();
     }
 
-    /** Whether a call has any shared or varying fact. */
     boolean hasFactsOf(int call) {
         return sharedFacts.stream().anyMatch(fact -> fact.call() == call)
                 || varyingFacts.stream().anyMatch(fact -> fact.call() == call);
     }
 
-    /** The shared facts of a call, such as {@code tag=1}. Flags that are false, such as {@code !dirty}, come last. */
     List<String> sharedTextsOf(int call) {
         return sharedFacts.stream()
                 .filter(fact -> fact.call() == call)
@@ -97,14 +83,12 @@ final class PrintedFacts {
         return values;
     }
 
-    /** The varying facts of an outcome, such as {@code 4:tag=1 5:!cont}. */
     String varyingTextIn(RunOutcome outcome) {
         String nothingToShow = test.hasWildcardLine() ? "every check passes" : "every call succeeds";
         // A row without varying facts refers to the shared facts, which are printed above the rows.
         String textIfNoFacts = sharedFacts.isEmpty() ? nothingToShow : "as above";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(textIfNoFacts);
-        // Normally a fact is left out if its value is unknown and the test did not ask for it. But if that would leave
-        // out every varying fact, print them after all.
+        // Unknown facts that the test did not ask for are left out, unless no varying fact would remain.
         boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, outcome));
         for (int call = 0; call < test.callTexts().size(); call++) {
             String label = test.labels().get(call);

@@ -11,7 +11,6 @@ import java.util.stream.IntStream;
 
 /** Parses and prints lists of values in the syntax of pagetwin's litmus test files, such as {@code 1,15,32..47}. */
 final class Ranges {
-    /** The most values that a range may have. */
     static final int MAX_VALUES = 10_000;
 
     private static final String NUMBER = "\\d{1,9}";
@@ -19,13 +18,12 @@ final class Ranges {
     /** A single value: a number, a size such as {@code 2*cont-1}, or a name such as {@code madvise.free}. */
     private static final String WORD = "[\\w+*/-]+(\\.[\\w-]+)*";
 
-    /** The fewest consecutive numbers that are printed as a range. */
     private static final int SHORTEST_RANGE = 3;
 
     private Ranges() {}
 
     /**
-     * Splits a list into its values, and expands its ranges: {@code 1,4..6} gives 1, 4, 5 and 6.
+     * {@code 1,4..6} gives 1, 4, 5 and 6.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
@@ -54,13 +52,10 @@ final class Ranges {
         return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
     }
 
-    /**
-     * Prints a list briefly. The list 1,2,3 becomes {@code 1..3}, the list 0,0,0,0 becomes {@code 0*4}, and the list
-     * 1,5,1,5 becomes {@code (1,5)*2}.
-     */
+    /** 1,2,3 becomes {@code 1..3}, 0,0,0,0 becomes {@code 0*4}, and 1,5,1,5 becomes {@code (1,5)*2}. */
     static String text(List<String> values) {
         int size = values.size();
-        // First look for a repeating pattern. Skip that if all values are equal, since 0*4 is shorter than (0*2)*2.
+        // Look for a repeating pattern, unless all values are equal: 0*4 is shorter than (0*2)*2.
         boolean allEqual = Set.copyOf(values).size() == 1;
         for (int period = 2; !allEqual && period <= size / 2; period++) {
             // A list repeats with this period if shifting it by the period leaves it the same.
@@ -68,7 +63,6 @@ final class Ranges {
                 return "(" + text(values.subList(0, period)) + ")*" + size / period;
             }
         }
-        // Otherwise print the list piece by piece. A piece is a range, or one value with its repetitions.
         StringJoiner text = new StringJoiner(",");
         int next = 0;
         while (next < size) {
@@ -87,9 +81,7 @@ final class Ranges {
         return text.toString();
     }
 
-    /**
-     * How many consecutive numbers a list starts with: 3 for the list 4,5,6,9. It is 0 if the list starts with a name.
-     */
+    /** How many consecutive numbers the list starts with, or 0 if it starts with a name. */
     private static int risingPrefix(List<String> values) {
         if (!values.get(0).matches(NUMBER)) {
             return 0;
@@ -102,16 +94,7 @@ final class Ranges {
         return length;
     }
 
-    /**
-     * Describes combinations of values briefly. A litmus test has variables, and a <em>case</em> gives each variable
-     * one value. Each returned string stands for all combinations of the values that it lists, a Cartesian product. For
-     * example, the cases {@code a=1 n=5} and {@code a=2 n=5} become {@code a=1,2 n=5}.
-     *
-     * <p>The method groups the cases by the value of the first variable, and describes the other variables of each
-     * group recursively. Groups with the same description are merged.
-     *
-     * @param cases for each case, the value of each variable
-     */
+    /** Describes cases as Cartesian products: {@code a=1 n=5} and {@code a=2 n=5} become {@code a=1,2 n=5}. */
     static List<String> describeAsProducts(List<String> variables, List<Map<String, String>> cases) {
         if (variables.isEmpty()) {
             return List.of("");
@@ -123,7 +106,6 @@ final class Ranges {
                     .computeIfAbsent(values.getOrDefault(variable, ""), _ -> new ArrayList<>())
                     .add(values);
         }
-        // Maps each description of the other variables to the values of this variable that go with it.
         Map<String, List<String>> valuesByRest = new LinkedHashMap<>();
         casesByValue.forEach((value, matching) -> {
             for (String rest : describeAsProducts(variables.subList(1, variables.size()), matching)) {

@@ -20,21 +20,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The cases of a litmus test that one kernel or design can run, with messages that tell the user about the other cases.
- *
- * <p>A test has one <em>case</em> for each combination of the values of its variables, such as {@code n=1} and
- * {@code n=2}. If the test has a line {@code any}, then {@code n=1} gives further cases: one with a fork inserted at
- * that line, one with an mlock, and so on. The case as written and these further cases are a <em>family</em>.
- *
- * @param test the test with only the runnable cases
- * @param skipped messages about whole families that do not run, such as "2 cases skipped: REASON". These messages count
- *     a family as one case, as the test's author wrote it
- * @param leftOut messages about single calls that were not tried at the {@code any} line
+ * The cases of a litmus test that one kernel or design can run. The messages in {@code skipped} are about whole
+ * families, and count each as one case. Those in {@code leftOut} are about calls that {@code any} did not try.
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
     /**
-     * Selects the cases that can run.
-     *
      * @param pageSize in bytes
      * @param whySkipped gives the reason why a case cannot run, or null if it can
      */
@@ -52,12 +42,10 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return select(forPageSize, whySkipped);
     }
 
-    /** All messages about the cases that do not run. */
     public List<String> messages() {
         return Stream.concat(skipped.stream(), leftOut.stream()).toList();
     }
 
-    /** Short phrases about the cases that do not run, for the last line of the command's output. */
     public List<String> caveats() {
         List<String> caveats = new ArrayList<>();
         if (!skipped.isEmpty()) {
@@ -69,9 +57,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return caveats;
     }
 
-    /** What {@link #select} has learnt about one family. */
     private static final class Family {
-        /** The first reason found why one of its cases cannot run, or null if there is none. */
         @Nullable
         String firstObstacle;
 
@@ -80,13 +66,12 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     }
 
     private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
-        // The cases of a family share the values of the variables, such as {n=1}.
         Map<Map<String, String>, Family> familyByValues = new HashMap<>();
         List<Litmus.Case> runnable = new ArrayList<>();
         for (Litmus.Case testCase : wholeTest.cases()) {
             Family family = familyByValues.computeIfAbsent(testCase.valueByVariable(), _ -> new Family());
-            // The case as written comes first. If it cannot run, skip its whole family. Otherwise "any" could insert
-            // an exit before the unsupported call, and that case would PASS without testing anything.
+            // If the case as written cannot run, skip its whole family. Otherwise "any" could insert an exit before the
+            // unsupported call, and that case would PASS without testing anything.
             if (family.cannotRunAsWritten) {
                 continue;
             }
@@ -107,7 +92,6 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return new RunnableCases(test, skipped, leftOut);
     }
 
-    /** The variables' values of each family in which some cases can run and others cannot. */
     private static Set<Map<String, String>> partlyRunnableFamilies(Map<Map<String, String>, Family> familyByValues) {
         Set<Map<String, String>> partlyRunnable = new HashSet<>();
         familyByValues.forEach((values, family) -> {
@@ -118,7 +102,6 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return partlyRunnable;
     }
 
-    /** One message for each distinct reason, with the number of families that are skipped for that reason. */
     private static List<String> describeSkippedFamilies(Collection<Family> families) {
         Map<String, Integer> countByReason = new TreeMap<>();
         for (Family family : families) {
@@ -136,7 +119,6 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return Phrases.count(cases, "case") + " skipped: " + reason;
     }
 
-    /** Up to two messages about the calls that were not tried at the {@code any} line. */
     private static List<String> describeLeftOut(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
         List<String> messages = new ArrayList<>();
         if (runnable.size() < allCases.size()) {
@@ -149,14 +131,12 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return messages;
     }
 
-    /** Names the calls that some case inserts, but no runnable case. */
     private static Set<String> namesOfCallsThatCannotRun(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
         Set<Call> callsRun = insertedCalls(runnable);
         Set<CallType> typesRun = callsRun.stream().map(Call::type).collect(Collectors.toSet());
         Set<String> names = new LinkedHashSet<>();
         for (Call call : insertedCalls(allCases)) {
             if (!callsRun.contains(call)) {
-                // If other calls of the type have run, name the arguments too. Otherwise the type is enough.
                 boolean needsArguments = typesRun.contains(call.type());
                 names.add(needsArguments ? AnyChoice.text(call) : call.type().text());
             }
@@ -172,7 +152,6 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return types;
     }
 
-    /** The calls that these cases insert at the {@code any} line. */
     private static Set<Call> insertedCalls(List<Litmus.Case> cases) {
         Set<Call> calls = new LinkedHashSet<>();
         cases.forEach(testCase -> calls.addAll(testCase.anyChoice().chosenCalls()));

@@ -9,22 +9,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the size expressions of a litmus test, such as {@code 2*cont-1} or {@code pmd/2}, in pages. {@code cont} is
- * the number of PTEs in a contpte block, and {@code pmd} the number of pages that a PMD maps. Both depend on the page
- * size.
- *
- * @param pageSize in bytes
+ * Computes sizes such as {@code 2*cont-1} or {@code pmd/2}, in pages. {@code cont} is a contpte block. {@code pageSize}
+ * is in bytes.
  */
 public record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
-    /** Matches each of {@code 1}, {@code cont} and {@code 2*cont} in the list {@code 1,cont..2*cont}. */
     private static final Pattern VALUE_IN_LIST = Pattern.compile("[^,.]+");
 
     /**
-     * Returns the value of an expression: {@code "2*cont"} gives {@code "32"} with 4K pages. Text that is not an
-     * expression is returned unchanged.
+     * {@code 2*cont} gives 32 with 4K pages. Text that is not an expression is returned unchanged.
      *
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
@@ -33,8 +28,7 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * Like {@link #evaluateAsPages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a
-     * size, and is converted to its order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
+     * A size becomes its folio order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
      *
      * @throws IllegalArgumentException if no folio has that size
      */
@@ -54,29 +48,20 @@ public record Sizes(int pageSize) {
         return Integer.toString(Integer.numberOfTrailingZeros(pages));
     }
 
-    /**
-     * Prepares the value of a test's variable for use inside an expression, by putting brackets around it if needed. So
-     * {@code 2*$n} with {@code n=cont-1} becomes {@code 2*(cont-1)}.
-     */
+    /** For example, {@code 2*$n} with {@code n=cont-1} must become {@code 2*(cont-1)}. */
     static String bracketIfNeeded(String value) {
         boolean hasOperators = Calculator.EXPRESSION.matcher(value).matches() && !value.matches(Calculator.OPERAND);
         return hasOperators ? "(" + value + ")" : value;
     }
 
-    /**
-     * Evaluates only the ranges in a list, and leaves its single values as they are. With 4K pages,
-     * {@code pmd,cont..2*cont} becomes {@code pmd,16..32}.
-     */
+    /** With 4K pages, {@code pmd,cont..2*cont} becomes {@code pmd,16..32}. */
     String evaluateRangeEnds(String list) {
         return Stream.of(list.split(",", -1))
                 .map(part -> part.contains("..") ? evaluateEach(part, this::evaluateAsPages) : part)
                 .collect(Collectors.joining(","));
     }
 
-    /**
-     * Evaluates everything in a list, both single values and ranges. With {@link #evaluateAsPages} and 4K pages,
-     * {@code pmd,cont..2*cont} becomes {@code 512,16..32}.
-     */
+    /** With {@link #evaluateAsPages} and 4K pages, {@code pmd,cont..2*cont} becomes {@code 512,16..32}. */
     static String evaluateEach(String list, UnaryOperator<String> compute) {
         return VALUE_IN_LIST.matcher(list).replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
     }
@@ -101,21 +86,17 @@ public record Sizes(int pageSize) {
         return pageSize / Long.BYTES; // a page table is one page of 8-byte entries
     }
 
-    /** Integer arithmetic with {@code + - * /}, brackets, and the two constants {@code cont} and {@code pmd}. */
     private record Calculator(int cont, int pmd) {
-        /** Matches {@code 12}, {@code cont} or {@code -pmd}. */
         static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
 
-        /** Operands that are joined by operators, without brackets, such as {@code 2*cont-1}. */
         static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
 
         /**
-         * Matches the brackets in {@code 2*(cont-1)}, and captures their content. Does not match if an operator is
-         * missing beside them, as in {@code 2(cont)}.
+         * Captures the content of the brackets in {@code 2*(cont-1)}, but not in {@code 2(cont)}, which lacks an
+         * operator.
          */
         static final Pattern INNERMOST_BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
 
-        /** The value of an expression, or the unchanged text if it is not an expression. */
         String evaluate(String text) {
             String withoutBrackets = text;
             while (INNERMOST_BRACKETS.matcher(withoutBrackets).find()) {
@@ -131,7 +112,6 @@ public record Sizes(int pageSize) {
             }
         }
 
-        /** Turns {@code 2*(1+(8/2))} into {@code 2*(1+4)}. */
         private String evaluateInnermostBrackets(String text) {
             return INNERMOST_BRACKETS.matcher(text).replaceAll(found -> evaluate(String.valueOf(found.group(1))));
         }

@@ -11,26 +11,15 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * Builds the error message for a litmus test that has an undefined call. A call is undefined if the specification
- * cannot predict its effect in the state before it. {@link CaseBuilder} throws the error.
- *
- * <p>The message suggests remedies, in the form "CALL needs ARGUMENT=VALUE in line 1". A remedy is a change to one
- * argument, after which no call of the program is undefined. That argument may belong to the undefined call, to an
- * earlier call, or to the test's {@code setup} line.
+ * The error for a call whose effect the specification cannot predict. It suggests remedies: changes of one argument, of
+ * any call so far or of {@code setup}, after which no call is undefined.
  */
 final class UndefinedCallError {
-    /** How many calls before an undefined call are searched for an argument that would make it defined. */
     private static final int MAX_EARLIER_CALLS_SEARCHED = 20;
 
     private UndefinedCallError() {}
 
-    /**
-     * Builds the error for a program whose last call is undefined.
-     *
-     * @param lineOfCall gives the line of the test for the index of a call
-     */
     static BadInput atLastCall(Program written, IntFunction<LitmusWord> lineOfCall) {
-        // Search for remedies with all calls running one after the other.
         Program program = Variant.withoutRaces(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
@@ -52,12 +41,7 @@ final class UndefinedCallError {
                 : line.mistake(line.text() + " needs " + String.join(", or ", remedies));
     }
 
-    /**
-     * Finds the remedies among the arguments of one call, each as {@code name=value}. Only arguments whose values are
-     * words, such as {@code yes} and {@code no}, are tried. For each argument, the first value that works is returned.
-     *
-     * @param programWith returns the program with an edited call in place of {@code call}
-     */
+    /** For each argument whose values are words, the first value that works, as {@code name=value}. */
     private static List<String> remediesIn(Call call, Function<Call, Program> programWith) {
         List<String> arguments = new ArrayList<>();
         for (Arg arg : call.type().args()) {

@@ -4,11 +4,8 @@ import java.util.EnumSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link Claim} that the runs of a litmus test break, or leave undecided.
- *
- * @param message follows the claim's text, as in "does not hold for n=2"
- * @param run a run that breaks the claim, if the cause is {@link Cause#BROKEN} and a single run can show that. Always
- *     null for an {@code assume} claim
+ * A {@link Claim} that the runs break, or leave undecided. {@code message} follows the claim's text. {@code run} is
+ * null unless the cause is {@link Cause#BROKEN}, a single run shows it, and the claim is no {@code assume}.
  */
 public record UnmetClaim(
         Litmus test,
@@ -16,7 +13,6 @@ public record UnmetClaim(
         Cause cause,
         String message,
         @Nullable BreakingRun run) {
-    /** What the runs have shown. */
     public enum Cause {
         BROKEN,
         BROKEN_ON_BASE_TOO,
@@ -41,7 +37,6 @@ public record UnmetClaim(
         return claim.kind() == Claim.Kind.ASSUME;
     }
 
-    /** This broken claim, once it is known to be broken only in a gap of the model. */
     public UnmetClaim asBrokenOnlyInGap() {
         return new UnmetClaim(test, claim, Cause.BROKEN_IN_GAP, message + ", where pagetwin's model has a gap", null);
     }

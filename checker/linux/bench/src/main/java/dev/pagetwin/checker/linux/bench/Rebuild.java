@@ -14,10 +14,8 @@ import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import java.nio.file.Path;
 
 /**
- * A helper for the scripts headers.py and interrupt.sh. It builds the unpatched and the patched kernel as
- * {@code linux check} does, but tests nothing, and prints how much was compiled and the patched image's path.
- *
- * <p>Usage: {@code Rebuild CACHE TREE [SERIES]}
+ * For headers.py and interrupt.sh: {@code Rebuild CACHE TREE [SERIES]} builds both kernels as {@code linux check} does,
+ * and prints how much was compiled and the patched image's path.
  */
 final class Rebuild {
     /** @throws Exception if the toolchain cannot be set up, the series does not apply, or a build fails */

@@ -32,17 +32,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests single C files of a patch series on pagetwin's model, as the first stage of {@code linux check --tree}. This
- * needs no kernel build, but works only for the few files in {@link KernelSource}. Each file is compiled with and
- * without the series, and a random search looks for a failure that only the patched version has.
- *
- * <p>Most kernel headers are replaced by pagetwin's own <em>stubs</em>. So the series is not blamed for a compiler
- * error, nor for a failure if it also changes a stubbed header that the file may use.
- *
- * @param patch the value of {@code --patch}, for the replay command
+ * The first stage of {@code linux check --tree}: tests the files of {@link KernelSource} on the model, with and without
+ * the series. Most kernel headers are stubs there, so the series is not blamed for a compiler error, nor for a failure
+ * if it changes a stubbed header that the file may use.
  */
 record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
-    /** A message names this many headers, and only counts the rest. */
     private static final int MAX_HEADERS_IN_MESSAGE = 2;
 
     @Override
@@ -52,7 +46,6 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         List<String> affected = new ArrayList<>();
         for (KernelSource source : KernelSource.values()) {
             boolean changesHeader = source.headers().stream().anyMatch(changed::contains);
-            // A file is affected if the series changes it, or changes one of its headers and the tree has the file.
             if (changed.contains(source.path()) || (changesHeader && Files.exists(tree.resolve(source.path())))) {
                 affected.add(source.path());
             }
@@ -77,7 +70,7 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         } catch (IOException e) {
             throw new Unsupported("cannot copy its sources, " + Output.reason(e));
         } catch (BadInput e) {
-            // The user has asked to test the tree, and not this file. So a file that is refused must not end the run.
+            // The user has asked to test the tree, so a refused file must not end the run.
             throw new Unsupported(e.lines());
         } catch (SourceException e) {
             throw blameStubHeaders(e);
@@ -85,7 +78,7 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
     }
 
     private RunResult compileAndSearch(AffectedFile file, RunContext context) throws IOException, SourceException {
-        // The design holds both versions. The search uses the unpatched one to recognise failures that are not new.
+        // The design holds both versions, so that the search can recognise failures that are not new.
         SourceDesign design = file.compile();
         String replayOptions = replayOptions(file.source(), file.tree(), file.series());
         RunResult result = search(file.source(), design, replayOptions, context.withBudget(Budget.DEFAULT));
@@ -103,7 +96,6 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         return new RunResult(tests, result.summary());
     }
 
-    /** Runs the random search, and names its results after the file. */
     private static RunResult search(
             KernelSource source, SourceDesign design, String replayOptions, RunContext context) {
         String file = Directories.name(Path.of(source.path()));
@@ -122,10 +114,9 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         return new RunResult(tests, lines);
     }
 
-    /** Sets a result's name to the label, such as "mteswap.c in the model", and begins its title with the label. */
     private static TestResult labelled(TestResult test, String label) {
         String title = label + ": " + test.message();
-        // The signature identifies a failure in the user's --baseline file. SignaturePrefix has labelled it already.
+        // SignaturePrefix has labelled the signature already.
         return test.withName(label).withSignature(test.signature(), title);
     }
 
@@ -140,22 +131,17 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         return new Unsupported(withoutDirectory.replace("error: ", "pagetwin's stub headers give the error: "));
     }
 
-    /**
-     * Turns a failure into an INCONCLUSIVE result. The model has not seen the series' changes to stubbed headers, and
-     * these changes may be what makes the rest of the series correct.
-     */
+    /** The model has not seen the series' changes to stubbed headers, which may be what makes it correct. */
     private static RunResult asInconclusive(RunResult failed, List<String> stubbedHeaders) {
         String headerNames = Phrases.first(MAX_HEADERS_IN_MESSAGE, stubbedHeaders);
         List<String> reasons = failed.tests().stream()
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.message() + ", but the model lacks the series' change to " + headerNames)
                 .toList();
-        // Gaps are what a check has left untested.
         TestResult inconclusive = ModelVerdicts.judge(new Gaps(UNCONFIRMED, reasons));
         return new RunResult(List.of(inconclusive), failed.summary());
     }
 
-    /** The options for the {@code linux replay} command that a failure's report prints. */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
         if (equalsUsersTree(series.base())) {
@@ -167,7 +153,6 @@ record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
         return options + ", once the tree has the whole series";
     }
 
-    /** An overlay describes a version of the kernel by the files in which it differs from the user's tree. */
     private static boolean equalsUsersTree(Overlay version) {
         return version.files().isEmpty();
     }

@@ -12,15 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Makes the output of {@code pagetwin linux list calls}: the system calls and memory accesses that a test can make on a
- * real kernel. The components of the records named {@code ...Json} are the keys in the output of {@code --json}.
- */
 final class CallList {
     private CallList() {}
 
     /**
-     * The calls that have {@code word} in their name, with the values of each argument. The first value is the default.
+     * An argument's first value is its default.
      *
      * @throws BadInput if no call has the word in its name
      */
@@ -32,13 +28,11 @@ final class CallList {
             throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
         }
         Catalog calls = Catalog.ofItems(rows, CallList::callLines, CallJson::of);
-        // Append a heading, and below it the arguments that the calls have in common.
         calls.lines().add("every call but setup also takes");
         Arg.COMMON.forEach(arg -> calls.lines().addAll(Wrap.words("  ", argumentLine(arg))));
         return calls;
     }
 
-    /** The entry of one call: a heading, its meaning, and its arguments except those that all calls have. */
     private static List<String> callLines(CallRow row) {
         CallType type = row.type();
         List<String> parts = new ArrayList<>();
@@ -48,12 +42,10 @@ final class CallList {
         return parts;
     }
 
-    /** An argument with its values and its meaning, such as {@code mte=no|yes: PROT_MTE}. */
     private static String argumentLine(Arg arg) {
         return arg.text() + "=" + values(arg) + ": " + arg.meaning();
     }
 
-    /** The values that an argument of a call takes, as a range or as alternatives. */
     private static String values(Arg arg) {
         return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
     }

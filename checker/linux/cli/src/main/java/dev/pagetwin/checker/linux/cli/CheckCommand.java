@@ -33,15 +33,6 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The command {@code pagetwin linux check}: a search for bugs within a budget. picocli fills the fields from the
- * command line. The options choose one of two kinds of target (see {@link TargetOptions}):
- *
- * <ul>
- *   <li>a whole kernel, from {@code --tree} or {@code --kernel}, which is booted under QEMU;
- *   <li>single C files, from {@code --source}, which run on the model and are tested by {@link SourceRunner}.
- * </ul>
- */
 @CommandLine.Command(
         name = "check",
         header = "Test a patch series, a kernel or a C file.",
@@ -142,12 +133,10 @@ final class CheckCommand extends TargetCommand {
     }
 
     private int checkSource() {
-        // The first argument ends the error message: "--run: has no effect unless a kernel is booted".
         rejectOptions("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         // These options move the search to a Spark cluster, but the C files exist only on this machine.
         rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
-            // A "design" is an implementation under test. Here it is the compiled C files.
             SourceDesign design = target.sources().compileDesign();
             RandomCheck.Settings settings =
                     new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
@@ -172,10 +161,7 @@ final class CheckCommand extends TargetCommand {
         });
     }
 
-    /**
-     * The seed of a search on a kernel: the value of {@code --seed} if it is given, a random seed with {@code --for},
-     * and otherwise a fixed seed. Without {@code --seed}, a resumed search ignores this and takes its saved seed.
-     */
+    /** Without {@code --seed}, a resumed search ignores this and takes its saved seed. */
     private long kernelSeed() {
         if (seed != null) {
             return seed;
@@ -185,18 +171,13 @@ final class CheckCommand extends TargetCommand {
         return limitedByTime ? new SplittableRandom().nextInt(RANDOM_SEED_LIMIT) : SearchSettings.DEFAULT_SEED;
     }
 
-    /** The saved counterexamples that the search replays first: the user's, or by default pagetwin's own. */
     private List<Path> regressions() {
         return counterexamples == null
                 ? LinuxCounterexamples.withThoseOfModel()
                 : CexFiles.listTestsBelow(counterexamples, CexFiles.REPLAYED);
     }
 
-    /**
-     * The search strategies that {@code --strategy} names, or by default all.
-     *
-     * @throws BadInput if {@code --strategy} names an unknown strategy
-     */
+    /** @throws BadInput if {@code --strategy} names an unknown strategy */
     private Set<Strategy> chosenStrategies() {
         if (strategies.isEmpty()) {
             return EnumSet.allOf(Strategy.class);
@@ -217,7 +198,6 @@ final class CheckCommand extends TargetCommand {
         throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", new StrategyNames()));
     }
 
-    /** The values of {@code --strategy}, for picocli's help and shell completion. */
     static final class StrategyNames implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

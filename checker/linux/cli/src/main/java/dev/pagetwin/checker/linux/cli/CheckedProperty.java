@@ -7,11 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An entry of {@code list invariants}: a condition that pagetwin checks, and the targets that are checked for it. A
- * target is a design, C files, or a whole kernel.
- *
- * @param isCheckedInModel true for a property of the specification; false for any other page table rule, for which
- *     {@code list promises} says whether and how the model is checked
+ * An entry of {@code list invariants}. {@code isCheckedInModel} is false for a page table rule outside the
+ * specification.
  */
 record CheckedProperty(Catalog.Property property, boolean isCheckedInModel) {
     List<String> lines() {
@@ -25,7 +22,6 @@ record CheckedProperty(Catalog.Property property, boolean isCheckedInModel) {
         return new PropertyJson(property.json(), targets(), describeCheckOnKernels());
     }
 
-    /** The command-line options that select a target which is checked for this property. */
     private List<String> targets() {
         return Stream.concat(
                         isCheckedInModel ? Stream.of("--design", "--source") : Stream.<String>empty(),
@@ -33,10 +29,7 @@ record CheckedProperty(Catalog.Property property, boolean isCheckedInModel) {
                 .toList();
     }
 
-    /**
-     * The options that select a kernel which is checked for this property. A check that looks into the kernel's
-     * internals needs a kernel that pagetwin builds from a tree.
-     */
+    /** A check that looks into the kernel's internals needs a kernel that pagetwin builds from a tree. */
     private List<String> kernelTargets() {
         return switch (property.onKernels().basis()) {
             case ANY_KERNEL -> List.of("--kernel", "--tree");
@@ -45,7 +38,6 @@ record CheckedProperty(Catalog.Property property, boolean isCheckedInModel) {
         };
     }
 
-    /** A phrase that says how real kernels are checked for the property, or why they are not. */
     private String describeCheckOnKernels() {
         return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ")
                 + property.onKernels().text();

@@ -10,10 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 
-/**
- * The options that choose the designs on which {@code linux run} runs litmus tests. A design is an implementation, in
- * Java or C, that runs on the model. Each one gets a column in the table of a test's outcomes.
- */
+/** The designs of {@code linux run}, each of which gets a column in a test's table of outcomes. */
 final class ColumnOptions {
     @Mixin
     private DesignOptions designs = new DesignOptions();
@@ -21,16 +18,11 @@ final class ColumnOptions {
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
-    /** Whether {@code --design} or {@code --source} names a design. */
     boolean areNamed(SourceOptions sources) {
         return !designs.names().isEmpty() || sources.isSourceGiven();
     }
 
-    /**
-     * Loads the designs; the default is the reference.
-     *
-     * @throws BadInput if the options conflict, or a design is given twice, cannot be loaded or does not compile
-     */
+    /** @throws BadInput if the options conflict, or a design is given twice, cannot be loaded or does not compile */
     List<LitmusDesigns.DesignUnderTest> load(SourceOptions sources) {
         List<String> names = designs.names();
         Design compiled = sources.compileIfGiven(designs);

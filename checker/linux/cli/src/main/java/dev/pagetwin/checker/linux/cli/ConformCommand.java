@@ -30,14 +30,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The command {@code pagetwin linux conform}, which checks that pagetwin's model can behave like a released kernel.
- *
- * <p>It runs <em>workloads</em>. A workload is a start state and some system calls. The calls are made in every order,
- * up to a depth, both on the kernel and in the model. The model must reach each page state and each change of state
- * that Linux shows, apart from known differences. A litmus test, a hand-written list of calls, can be a workload too.
- *
- * <p>The specification's documentation has diagrams of page states, in which each change of state is an <em>arrow</em>.
- * {@code --record} writes a file with the arrows that Linux was seen to take, so that the diagrams can mark them.
+ * Checks that the model reaches each page state and change of state that a released kernel shows, apart from known
+ * differences. {@code --record} writes the arrows of the state diagrams that Linux was seen to take.
  */
 @CommandLine.Command(
         name = "conform",
@@ -47,7 +41,7 @@ import picocli.CommandLine.Parameters;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin linux conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    /** A name that the user can give in place of listing the workloads that {@code --record} needs. CI runs these. */
+    /** Stands for the workloads that {@code --record} needs. CI runs these. */
     private static final String ARROW_WORKLOADS = "recorded";
 
     @Parameters(
@@ -112,7 +106,6 @@ final class ConformCommand extends Command {
         }
     }
 
-    /** The workloads and litmus tests that the user has named, or by default all. */
     private List<KernelWorkload> chosenWorkloads() {
         List<KernelWorkload> workloads = new ArrayList<>();
         for (KernelWorkload workload : KernelWorkload.standard()) {
@@ -120,7 +113,6 @@ final class ConformCommand extends Command {
                 workloads.add(workload);
             }
         }
-        // Add the chosen litmus tests from pagetwin's repository.
         workloads.addAll(LitmusWorkloads.fromRepository(this::isChosen));
         rejectUnknownNames(workloads);
         return workloads;
@@ -136,12 +128,10 @@ final class ConformCommand extends Command {
         }
     }
 
-    /** Whether the user has given this name. Giving no names chooses everything. */
     private boolean isChosen(String name) {
         return names.isEmpty() || names.contains(name);
     }
 
-    /** Boots the kernel, and runs each workload on it and in the model. */
     private ConformanceReport compare(
             List<KernelWorkload> workloads, Setup.Prepared bootableKernel, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(bootableKernel.image().release());
@@ -157,8 +147,7 @@ final class ConformCommand extends Command {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
-            // The report points out known differences between Linux and the model that no longer occur. After a partial
-            // run it must not, because a workload that was left out might still show them.
+            // A partial run must not report that a known difference is gone: an omitted workload might still show it.
             boolean ranAllWorkloads = names.isEmpty();
             return ranAllWorkloads ? report : report.forPartialRun();
         }

@@ -29,16 +29,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code pagetwin linux explore}, which searches exhaustively, whereas {@code check} only takes random
- * samples. It has two kinds of target:
- *
- * <ul>
- *   <li>A real kernel. The search begins in <em>start states</em>, such as "a shared folio that is swapped out": those
- *       of {@code --state}, or else a set that covers every valid pair of values. It makes every call in each state,
- *       up to {@code --depth} calls from the start.
- *   <li>C files from {@code --source}, which run on a small model of the kernel. The search visits every state of that
- *       model.
- * </ul>
+ * Searches exhaustively: a real kernel up to {@code --depth} calls from each start state, or C files in every state of
+ * a small model. The default start states cover every valid pair of values.
  */
 @CommandLine.Command(
         name = "explore",
@@ -53,7 +45,6 @@ import picocli.CommandLine.Option;
             "  pagetwin linux explore --source arch/arm64/mm/mteswap.c --features swapoff,mremap"
         })
 final class ExploreCommand extends TargetCommand {
-    /** The depth on a kernel if the user has chosen the start states. */
     private static final int DEPTH_FROM_CHOSEN_STATES = 2;
 
     private static final String[] OPTIONS_THAT_NEED_SOURCE = {
@@ -138,7 +129,6 @@ final class ExploreCommand extends TargetCommand {
                 context -> compileAndExplore(workers, maxSteps, context));
     }
 
-    /** Compiles the C files into a "design", an implementation that runs on the model, and explores that design. */
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
         SourceDesign design = target.sources().compileDesign();
         ExhaustiveCheck check =
@@ -165,7 +155,6 @@ final class ExploreCommand extends TargetCommand {
                 threads,
                 out,
                 context -> {
-                    // The cluster is null if the search runs on this machine.
                     try (@Nullable SearchCluster cluster = engine.connect()) {
                         KernelSearchChoice choice =
                                 KernelSearchChoice.ofExploration(verbose, checkpointDirectory, cluster);
@@ -176,7 +165,6 @@ final class ExploreCommand extends TargetCommand {
                 });
     }
 
-    /** The directory of {@code --checkpoint} or {@code --resume}, where results are saved. Null without either. */
     private @Nullable Path checkpointDirectory() {
         if (resume != null && checkpoint != null) {
             throw new BadInput("--resume: cannot be used with --checkpoint");

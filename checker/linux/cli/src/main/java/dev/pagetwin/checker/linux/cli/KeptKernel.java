@@ -7,24 +7,20 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Keeps the kernel of {@code linux run} built and booted between the runs of {@code --watch}. It is opened at the first
- * run, and again at the first run after each {@link #close}.
+ * Keeps the kernel of {@code linux run} booted between the runs of {@code --watch}. It opens on use, also after
+ * {@link #close}.
  */
 final class KeptKernel implements AutoCloseable {
     private final Function<RunContext, OpenKernel> opener;
     private @Nullable OpenKernel kernel;
 
-    /**
-     * The progress display of the current run. The kernel keeps the context with which it was opened, but each run has
-     * a new display. So the kernel gets a context that forwards to this field.
-     */
+    /** The kernel keeps its first context, but each run has a new display, so that context forwards to this field. */
     private volatile Progress progress = Progress.NONE;
 
     KeptKernel(Function<RunContext, OpenKernel> opener) {
         this.opener = opener;
     }
 
-    /** Returns the kernel, opened if need be, with its progress going to this run's display. */
     OpenKernel forRun(RunContext context) {
         progress = context.progress();
         if (kernel == null) {

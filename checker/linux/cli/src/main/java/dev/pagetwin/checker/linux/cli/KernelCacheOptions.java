@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The kernel cache option. */
 final class KernelCacheOptions {
     @Option(
             names = "--cache",

@@ -16,10 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Turns a command's options into the kernel that it tests under QEMU. That is either a source tree with a patch series
- * ({@code --tree}), or a ready-made image ({@code --kernel}). {@link TargetOptions#kernelOpener} creates this object.
- */
+/** Turns a command's options into the kernel that it tests: a tree with a series, or a ready-made image. */
 record KernelOpener(
         SourceOptions sources,
         KernelOptions kernel,
@@ -27,12 +24,6 @@ record KernelOpener(
         TreeOptions buildOptions,
         Command command,
         RunContext context) {
-    /**
-     * Returns the target of {@code --kernel} or {@code --tree}. A kernel image is fetched now, and a tree is built
-     * later.
-     *
-     * @param search the options of the search for bugs that the command will run on the kernel
-     */
     WholeKernel prepare(KernelSearchChoice search) {
         Path tree = sources.treeToBuild();
         if (tree == null) {
@@ -43,16 +34,11 @@ record KernelOpener(
                 buildOptions.request(tree, patch, kernel, search),
                 kernel.setup(cache.cache(), command, context.progress()).buildingWith(buildOptions.llvm()),
                 searchSettings(search),
-                search.regressions(), // saved counterexamples, which are replayed before the search
-                new AffectedFilesCheck(patch)); // tests the changed C files in the Java model, where that is possible
+                search.regressions(),
+                new AffectedFilesCheck(patch));
     }
 
-    /**
-     * Opens the kernel on which {@code linux run} runs its tests. If there are several kernels, or any designs, the
-     * result runs the tests on all of them, and prints a table with a column for each kernel and each design.
-     *
-     * @param designs implementations, in Java or C, that run in the model, and not under QEMU
-     */
+    /** With several kernels or any designs, the result runs the tests on all, with a column for each. */
     OpenKernel openForTests(List<LitmusDesigns.DesignUnderTest> designs) {
         Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();
         if (optionsByKernel.size() == 1 && designs.isEmpty()) {
@@ -64,13 +50,11 @@ record KernelOpener(
         if (designs.isEmpty()) {
             return new KernelComparison(targets, /* designs= */ null);
         }
-        // After the kernels, the tests run on the designs, whose columns are added to the kernels' tables.
         return new KernelComparison(
                 targets,
                 (tables, tests, runContext) -> new LitmusDesigns(designs, runContext).runBeside(tests, tables));
     }
 
-    /** Fetches or unpacks the kernel image that {@code options} name, and returns it as a target without a patch. */
     private KernelTarget imageTarget(KernelOptions options, KernelSearchChoice search) {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(

@@ -23,9 +23,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options that select a ready-made kernel image, and configure its guest. {@code --kernel} takes either the version
- * of a <em>stock</em> kernel, which is downloaded from Debian, or the path of the user's own kernel. {@code --append}
- * and {@code --set} also apply to a kernel that is built from {@code --tree}.
+ * The options that select a kernel image. {@code --append} and {@code --set} also apply to a kernel from
+ * {@code --tree}.
  */
 final class KernelOptions {
     @Option(
@@ -56,8 +55,7 @@ final class KernelOptions {
     private SetupOptions setupOptions = new SetupOptions();
 
     /**
-     * Fetches and builds what the selected kernel needs. Messages about this go to stderr, so that stdout is the same
-     * in every run.
+     * Messages go to stderr, so that stdout is the same in every run.
      *
      * @throws BadInput if no kernel is selected, a stock kernel is given {@code --modules}, or setup fails
      * @throws Unsupported if setup is interrupted
@@ -81,7 +79,6 @@ final class KernelOptions {
         }
     }
 
-    /** Returns the {@link Setup} that fetches and builds tools and kernels, with its messages going to stderr. */
     Setup setup(KernelCache cache, Command command, Progress progress) {
         Consumer<String> printToStderr = line -> {
             command.err().println(line);
@@ -102,7 +99,6 @@ final class KernelOptions {
         return Setting.parse(settingTexts);
     }
 
-    /** The values of {@code --kernel} that are paths. */
     List<Path> paths() {
         return kernelArguments.stream()
                 .filter(KernelOptions::isPath)
@@ -110,14 +106,12 @@ final class KernelOptions {
                 .toList();
     }
 
-    /** Whether one value of {@code --kernel} is a path, and not a version such as 6.12. */
     private static boolean isPath(String argument) {
         return BuiltKernel.isGivenAsPaths(List.of(argument));
     }
 
     /**
-     * Returns a copy of these options for each {@code --kernel}, for a run that compares kernels. The key is the
-     * kernel's name. If all values are {@code .deb} packages, they together count as one kernel.
+     * A copy for each {@code --kernel}, by its name. If all values are {@code .deb} packages, they count as one kernel.
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */
@@ -143,12 +137,11 @@ final class KernelOptions {
         return byName;
     }
 
-    /** Whether a version was given, and not a path. */
     boolean isStock() {
         return isKernelGiven() && !BuiltKernel.isGivenAsPaths(kernelArguments);
     }
 
-    /** These options as the text of a shell command, for the line that says how to replay a failure. */
+    /** For the shell command that replays a failure. */
     String asCommandLine() {
         String text = repeatedShellOption("--kernel", kernelArguments)
                 + shellOption("--modules", modules)
@@ -161,10 +154,7 @@ final class KernelOptions {
         return values.stream().map(value -> shellOption(option, value)).collect(Collectors.joining());
     }
 
-    /**
-     * Returns an option and its value for a shell command, with a leading space, and quoted if need be. The text is
-     * empty if there is no value.
-     */
+    /** With a leading space, and quoted if need be. Empty if there is no value. */
     static String shellOption(String option, @Nullable Object value) {
         String text = value == null ? "" : Output.oneLine(value.toString());
         if (text.isEmpty()) {
@@ -175,7 +165,6 @@ final class KernelOptions {
         return " " + option + " " + quoted;
     }
 
-    /** Whether {@code --kernel} was given. */
     boolean isKernelGiven() {
         return !kernelArguments.isEmpty();
     }

@@ -9,11 +9,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a command asks of the search of a kernel.
- *
- * @param regressions the counterexamples that the search replays first
- * @param journal the directory in which each result is saved, or null
- * @param cluster null for a search on this machine
+ * What a command asks of a kernel's search. It replays {@code regressions} first, and saves each result in
+ * {@code journal}. {@code cluster} is null for a search on this machine.
  */
 record KernelSearchChoice(
         List<Path> regressions,

@@ -11,29 +11,21 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the tests of {@code pagetwin linux run} on kernels under QEMU. A test is a program or a litmus test, which is a
- * short list of system calls. With {@code --watch}, {@link #run} is called again whenever a file is saved, and the
- * guests stay booted between the calls, unless the kernel has changed.
+ * Runs the tests of {@code linux run} under QEMU. With {@code --watch}, the guests stay booted unless the kernel
+ * changes.
  */
 final class KernelTestRunner implements TestRunner {
-    /** The values of {@code --exhaustive}, {@code --threads} and {@code --out}. */
     record Settings(boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
 
-    /** The options that choose the kernels. */
     private final TargetOptions target;
 
-    /**
-     * The options that choose designs, which are implementations that run on the model. Litmus tests run on these
-     * designs too. Each design gets a column next to the kernels in the table of results.
-     */
     private final ColumnOptions designs;
 
     private final Settings settings;
     private final Reporter reporter;
 
-    /** Opens the kernel when it is first needed, and then keeps it booted. */
     private final KeptKernel kernel;
 
     private boolean isWatching;
@@ -54,8 +46,7 @@ final class KernelTestRunner implements TestRunner {
 
     @Override
     public int run(List<Path> files) {
-        // readAndValidate rejects an option that has no effect on these files, such as --exhaustive. Avoid that with
-        // --watch: only the saved files are run again, and the option may be meant for another file.
+        // With --watch, only the saved files run again, so an option without effect may be meant for another file.
         UserTests tests = isWatching
                 ? target.readTests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
@@ -77,8 +68,7 @@ final class KernelTestRunner implements TestRunner {
         isWatching = true;
         validateOptions();
         command.stopGracefullyOnSignal();
-        // Open the kernel now, so that a wrong --kernel ends the command at once. Opening needs a RunContext. No test
-        // runs with this context, so its budget, seed and baseline are placeholders.
+        // Open the kernel now, so that a wrong --kernel ends the command at once. No test runs with this context.
         try (ProgressReporter progress = command.progressReporter("run")) {
             kernel.forRun(new RunContext(
                     Budget.DEFAULT,

@@ -12,10 +12,7 @@ import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
-/**
- * The command {@code pagetwin linux}, which only groups its subcommands. The main program does not depend on this
- * module: it finds this class as a {@link CommandGroup} through {@code ServiceLoader}.
- */
+/** Groups the subcommands of {@code pagetwin linux}. */
 @CommandLine.Command(
         name = "linux",
         header = "Test Linux's own code: patches, kernels and C files.",

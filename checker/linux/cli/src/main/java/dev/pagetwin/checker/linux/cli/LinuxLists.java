@@ -15,34 +15,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Makes the lists of invariants, promises, kernels and builds that {@code pagetwin linux list} prints. Each list is a
- * {@link Catalog}, which holds its entries twice: as lines of text, and as JSON. The components of the records named
- * {@code ...Json} are the JSON keys.
- */
+/** Builds the lists of {@code pagetwin linux list}. */
 final class LinuxLists {
     private LinuxLists() {}
 
-    /** The specification's properties, followed by the page table rules for real kernels that are not among them. */
     static Catalog invariants() {
         Map<String, CheckedProperty> byName = new LinkedHashMap<>();
         for (Catalog.Property property : Catalog.Property.all()) {
             byName.put(property.name(), new CheckedProperty(property, /* isCheckedInModel= */ true));
         }
         for (RuleRow rule : RuleRow.ALL) {
-            // A "monitor" is a property that is checked during a step, and not after it.
             Catalog.Property property =
                     new Catalog.Property(rule.name(), /* kind= */ "monitor", rule.sentence(), rule.onKernels());
-            // If the specification has a property of this name, keep the entry from the loop above.
             byName.putIfAbsent(rule.name(), new CheckedProperty(property, /* isCheckedInModel= */ false));
         }
         return Catalog.ofItems(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);
     }
 
-    /**
-     * The promises that Linux's MTE ABI makes to programs, followed by the rules for page tables. Each entry names a
-     * {@code bug}: a deliberate kernel bug that breaks the promise or rule, and so shows that the check works.
-     */
+    /** The promises, and then the page table rules. Each names a seeded kernel bug that shows that its check works. */
     static Catalog promises() {
         Catalog rules = Catalog.ofItems(
                 RuleRow.ALL,
@@ -56,11 +46,9 @@ final class LinuxLists {
     }
 
     private static List<String> promiseLines(Promise promise) {
-        // rule() names the rule of the specification that checks the promise. It is empty if there is none.
         boolean isChecked = !promise.rule().isEmpty();
         String check = isChecked ? String.format("%-18s %s", promise.rule(), promise.bug()) : "NOT CHECKED";
         List<String> parts = new ArrayList<>();
-        // The first part is the entry's heading.
         parts.add(String.format("%-16s %s", promise.name(), check));
         parts.add(promise.text());
         String uncheckedPart = promise.gap();
@@ -70,11 +58,7 @@ final class LinuxLists {
         return parts;
     }
 
-    /**
-     * The ready-made ("stock") kernels that have been downloaded.
-     *
-     * @throws BadInput if the cache cannot be read
-     */
+    /** @throws BadInput if the cache cannot be read */
     static Catalog kernels(KernelCache cache) {
         try {
             List<KernelImage> kernels = cache.kernels();
@@ -88,7 +72,6 @@ final class LinuxLists {
         }
     }
 
-    /** The cached builds of kernels from {@code --tree}. */
     static Catalog builds(KernelCache cache) {
         BuildCache builds = new BuildCache(cache.root());
         List<BuildCache.ListedEntry> entries = builds.list();

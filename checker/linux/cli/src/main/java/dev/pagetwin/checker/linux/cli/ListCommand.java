@@ -15,9 +15,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The command {@code pagetwin linux list}. {@link LinuxLists}, {@link CallList} and {@link StateList} make the lists.
- */
 @CommandLine.Command(
         name = "list",
         header = "List calls, start states, promises, kernels and more.",
@@ -86,10 +83,6 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
-    /**
-     * Boots the kernel of {@code --kernel}, and sets up start states on it. A start state is a folio in a given
-     * condition, described by values such as {@code backing=shared}. The list says how often each value arose.
-     */
     private Catalog observedStates() {
         try (ProgressReporter progress = progressReporter("list");
                 Runner runner =
@@ -102,7 +95,6 @@ final class ListCommand extends Command {
         }
     }
 
-    /** The names of the lists, for picocli's shell completion and for the error message. */
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs the litmus tests of {@code linux run} without a kernel, on designs: implementations that run on the model. */
 record ModelTestRunner(TargetOptions target, ColumnOptions columns, Reporter reporter) implements TestRunner {
     /** @throws BadInput if a program is among the tests */
     @Override

@@ -21,11 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The command {@code pagetwin linux replay}, which runs saved failures (counterexamples) again, on a kernel under QEMU
- * or on C files in the model. A step file, which lists operations of the model instead of system calls, runs only in
- * the model.
- */
+/** Replays counterexamples on a kernel or on C files. A step file runs only in the model. */
 @CommandLine.Command(
         name = "replay",
         header = "Run counterexamples on a kernel or a C file.",
@@ -73,7 +69,6 @@ final class ReplayCommand extends TargetCommand {
     @Mixin
     private Reports reports = new Reports();
 
-    /** Not an option: {@link #call} sets this to whether the arguments, with directories expanded, name one file. */
     private boolean hasOneFile;
 
     /**
@@ -131,7 +126,6 @@ final class ReplayCommand extends TargetCommand {
         }
     }
 
-    /** Validates {@code --gdb} and its options for this number of input files, and returns the request. */
     private DebugRequest debugRequest(int fileCount) {
         if (!target.bootsKernel()) {
             rejectOptions("unless a kernel is booted", "--gdb");
@@ -155,7 +149,6 @@ final class ReplayCommand extends TargetCommand {
         err().flush();
     }
 
-    /** Whether the report is a list of the files' results, instead of a summary. */
     @Override
     protected boolean listsEveryTest() {
         // --quiet should still show new failures. It hides a summary entirely, but keeps them in a list.

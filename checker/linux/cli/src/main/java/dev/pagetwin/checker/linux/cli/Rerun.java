@@ -40,7 +40,6 @@ final class Rerun {
 
     private Rerun() {}
 
-    /** Returns two lines: the command with the options that affect its result, and the version of pagetwin. */
     static List<String> lines(Command command) {
         CommandLine.ParseResult given = command.commandLine().getParseResult();
         StringBuilder line = new StringBuilder(given.commandSpec().qualifiedName());

@@ -14,10 +14,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The command {@code pagetwin linux run}, which runs the user's own tests. The options choose a {@link TestRunner}, for
- * kernels or for the model. With {@code --watch}, a {@link Watch} calls that runner again whenever a file is saved.
- */
 @CommandLine.Command(
         name = "run",
         header = "Run litmus tests on a design or a kernel, or your programs.",
@@ -71,7 +67,6 @@ final class RunCommand extends TargetCommand {
     @Mixin
     private TargetOptions target = new TargetOptions();
 
-    /** The designs (implementations that run on the model) to test. Each gets a column in the table of outcomes. */
     @Mixin
     private ColumnOptions columns = new ColumnOptions();
 

@@ -21,11 +21,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The command {@code pagetwin linux setup}, which downloads QEMU, the tools, and Debian's kernels or a source tree.
- * With {@code --clean} it deletes cached builds instead, and with {@code --kconfig} it prints the config options that a
- * kernel needs.
- */
 @CommandLine.Command(
         name = "setup",
         header = "Download QEMU and stock arm64 kernels.",
@@ -42,10 +37,8 @@ final class SetupCommand extends Command {
     private static final List<String> DEFAULT_KERNELS = List.of("6.1", "6.12", "newest");
     private static final String DEFAULT_TREE_VERSION = "6.12";
 
-    /** The value that picocli gives to {@code --kconfig} if no FILE follows it. */
     private static final String KCONFIG_WITHOUT_FILE = "";
 
-    /** The options that only concern downloads. */
     private static final String[] FETCH_OPTIONS = {
         "--kernel", "--qemu", "--fetch-tools", "--tree", "--no-sandbox", "--mirror", "--allow-expired"
     };
@@ -81,7 +74,6 @@ final class SetupCommand extends Command {
     @Mixin
     private SetupOptions setupOptions = new SetupOptions();
 
-    /** If the option is given without FILE, this field is {@link #KCONFIG_WITHOUT_FILE}. */
     @Option(
             names = "--kconfig",
             paramLabel = "FILE",
@@ -90,7 +82,6 @@ final class SetupCommand extends Command {
                     "Download nothing. Print the Kconfig fragment that your own kernel needs, or the options missing from FILE.")
     private @Nullable String kconfig;
 
-    /** Deletes the cached builds, which the command {@code pagetwin linux list builds} lists. */
     @Option(names = "--clean", description = "Download nothing. Delete all that pagetwin linux list builds shows.")
     private boolean clean;
 
@@ -135,7 +126,6 @@ final class SetupCommand extends Command {
             if (fetchTools) {
                 setup = setup.ignoringPath();
             }
-            // With --tree, only the tools are fetched here, and no kernel image.
             setup.fillCache(treeDirectory == null ? wanted : List.of(), qemu);
             if (treeDirectory != null) {
                 String wantedVersion = kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0);
@@ -154,13 +144,11 @@ final class SetupCommand extends Command {
         out().flush();
     }
 
-    /** Prints the Kconfig fragment that a kernel needs. */
     private int printNeededOptions() {
         out().print(KernelConfig.defaultFragment());
         return ExitCode.PASS;
     }
 
-    /** Prints the options that a {@code .config} lacks, and returns the exit code. */
     private int printMissingOptions(String file) {
         List<KernelConfig.MissingOptions> missing = KernelConfig.missing(readConfig(Path.of(file)));
         List<String> lines =

@@ -29,11 +29,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The command {@code pagetwin linux show}, which prints a saved failure (a counterexample) or converts it to HTML, JSON
- * or a C program. The file may have either of two kinds of counterexample: system calls that failed on a kernel, or
- * steps that failed on the model. With {@code --serve}, it opens an interactive page in the browser instead.
- */
 @CommandLine.Command(
         name = "show",
         header = "Print a kernel's counterexample, or make it a C program.",
@@ -48,7 +43,6 @@ import picocli.CommandLine.Parameters;
             "  pagetwin linux show swap.litmus --serve"
         })
 final class ShowCommand extends Command {
-    /** The options that choose the design, which is the implementation on which steps of the model run. */
     private static final String[] DESIGN_OPTIONS = {
         "--design", "--classpath", "--strict", "--source", "--include", "--tree", "--patch"
     };
@@ -91,7 +85,7 @@ final class ShowCommand extends Command {
         CexFiles.Input contents = CexFiles.readUnparsed(file);
         StepShow printer = outputs.newStepShow(this);
         Output.checkWritableFile("--c", reproducerFile);
-        // A counterexample of system calls may be the whole file, or be part of a mail. This finds both.
+        // A counterexample of system calls may be the whole file, or part of a mail.
         KernelCex kernelCex = KernelMail.find(contents.name(), contents.bytes());
         if (kernelCex != null) {
             showSystemCalls(kernelCex, printer);
@@ -101,7 +95,6 @@ final class ShowCommand extends Command {
         return ExitCode.PASS;
     }
 
-    /** Serves the interactive page, on which the user can take single steps of the model, or whole system calls. */
     private int serve() {
         rejectOptions("with --serve", "--c");
         Function<@Nullable Design, ServedModel> open =
@@ -110,13 +103,11 @@ final class ShowCommand extends Command {
         return compiled == null ? outputs.serve(this, designs, open) : outputs.serve(this, compiled, open);
     }
 
-    /** The design that the options name, from C files or in Java; null if they name none. */
     private @Nullable Design selectedDesign() {
         Design compiled = sources.compileIfGiven(designs);
         return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
-    /** Shows a counterexample of the model, and also writes the C program if {@code --c} is given. */
     private void showModelSteps(Path file, CexFiles.Input contents, StepShow printer) {
         // With --c, the C program takes the place of the usual text. --html, --itf and --json still give their output.
         boolean writesOnlyC = reproducerFile != null && !outputs.writesHtmlOrItf();
@@ -134,7 +125,6 @@ final class ShowCommand extends Command {
         }
     }
 
-    /** Shows a counterexample of a kernel. Nothing is run, and {@code printer} only writes the output files. */
     private void showSystemCalls(KernelCex cex, StepShow printer) {
         String mode = "on a counterexample of system calls";
         rejectOptions(mode, "--itf");
@@ -151,7 +141,6 @@ final class ShowCommand extends Command {
         }
     }
 
-    /** Translates the steps of the model into a C program. */
     private static String reproducerSource(CexFile file) {
         try {
             return CReproducer.of(file.counterexample());

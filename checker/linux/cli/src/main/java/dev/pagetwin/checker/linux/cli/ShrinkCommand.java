@@ -9,9 +9,6 @@ import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/**
- * The command {@code pagetwin linux shrink}, which makes a saved failure as short as it can, on a kernel or on C files.
- */
 @CommandLine.Command(
         name = "shrink",
         header = "Minimize the counterexample of a kernel or a C file.",

@@ -7,9 +7,8 @@ import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 
 /**
- * Supplies what is known about real kernels to the pages that {@code pagetwin spec} generates: the changes of page
- * state that {@code linux conform} has recorded, and the rules for page tables. The main program finds this class as a
- * service.
+ * Gives {@code pagetwin spec}, as a service, the arrows that {@code linux conform} has recorded and the page table
+ * rules.
  */
 public final class SiteFindings implements LinuxFindings {
     @Override

@@ -23,9 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options that name kernel sources: a tree, a patch series, and single C files. With {@code --source}, the C files
- * are compiled into a <em>design</em>, an implementation that runs on the model. Without it, {@code --tree} is built as
- * a whole kernel.
+ * The options that name kernel sources. {@code --source} compiles C files into a design; otherwise {@code --tree} is
+ * built.
  */
 final class SourceOptions {
     @Option(
@@ -57,25 +56,20 @@ final class SourceOptions {
                     + "standard input. Default: the tree's uncommitted changes.")
     private @Nullable Path patch;
 
-    /** The command that has these options. picocli sets this field, which is used to print to the command's stderr. */
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    /** The result of {@link #compileDesign}, once it has been compiled. */
     private @Nullable SourceDesign cachedDesign;
 
-    /** Whether {@code --source} is given. */
     boolean isSourceGiven() {
         return !sources.isEmpty();
     }
 
-    /** The tree to build as a whole kernel, or null. */
     @Nullable
     Path treeToBuild() {
         return isSourceGiven() ? null : tree;
     }
 
-    /** Sets the tree, as if {@code --tree} had been given. */
     void useTree(Path directory) {
         tree = directory;
     }
@@ -86,10 +80,9 @@ final class SourceOptions {
     }
 
     /**
-     * Compiles the C files of {@code --source}, or returns null without that option. This is for commands that build no
-     * kernel, and whose design can be either C files or a Java class.
+     * For commands that build no kernel. Null without {@code --source}, which cannot be combined with
+     * {@code javaDesigns}.
      *
-     * @param javaDesigns the options that name a Java design, which cannot be combined with {@code --source}
      * @throws BadInput if the options conflict, or the files do not compile
      */
     @Nullable
@@ -113,8 +106,6 @@ final class SourceOptions {
     }
 
     /**
-     * Compiles the C files, once.
-     *
      * @throws BadInput if they do not compile
      * @throws Unsupported if they need something that pagetwin's stubs of the kernel headers lack
      */
@@ -136,8 +127,7 @@ final class SourceOptions {
     }
 
     /**
-     * Returns a function that applies {@code --patch} to a tree, or null without that option. The patch cannot be
-     * applied here: without {@code --tree}, it is {@link SourceDesign} that finds the tree around the first C file.
+     * Null without {@code --patch}. A function, since without {@code --tree} only {@link SourceDesign} finds the tree.
      */
     private @Nullable Function<Path, Map<String, String>> patchApplier() {
         Path givenPatch = patch;

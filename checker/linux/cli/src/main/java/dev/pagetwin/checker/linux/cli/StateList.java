@@ -26,35 +26,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Makes the output of {@code pagetwin linux list states}.
- *
- * <p>pagetwin searches a real kernel for bugs by making system calls on a folio that it has prepared. The condition of
- * that folio is called a <em>start state</em>. A start state is written as a list of <em>values</em>. For example,
- * {@code backing=shared,folio=pmd} has two values, and means a PMD-sized folio of shared memory.
- *
- * <p>If the user names no kernel, {@link #describeValues} explains each value. Otherwise {@link #countValuesOnKernel}
- * sets up start states on that kernel, and shows which values really arise. For example, the kernel may refuse a
- * request for a THP.
- */
+/** Builds {@code linux list states}. With a kernel, it shows which values really arise: a THP may be refused. */
 final class StateList {
-    /** The counts of one value, which make a row of the table. */
     private static final class Counts {
-        /** The number of start states that asked for the value. The output calls this "claimed". */
+        /** How many start states asked for the value. The output calls this "claimed". */
         private int requested;
 
-        /** The number of start states in which the kernel's report on the pages confirmed the value. */
         private int observed;
     }
 
-    /** Start states are chosen at random. A fixed seed gives the same choice in every run. */
+    /** Fixed, so that every run chooses the same start states. */
     private static final int SEED = 1;
 
     private static final int FIRST_CALL = 1;
 
     private StateList() {}
 
-    /** Lists each value with its meaning, and the other values that it needs. */
     static Catalog describeValues() {
         return Catalog.ofItems(
                 Dimension.VALUES,
@@ -74,7 +61,6 @@ final class StateList {
         return StartState.DEFAULT.values().contains(value);
     }
 
-    /** A line for each constraint of a value: "needs REQUIREMENT", or "needs REQUIREMENT if CONDITION". */
     private static List<String> constraintLines(Value value) {
         List<String> lines = new ArrayList<>();
         for (Guarded<List<String>> need : value.needs()) {
@@ -86,10 +72,7 @@ final class StateList {
         return lines;
     }
 
-    /**
-     * Builds enough start states on a kernel to cover all values, and lists the {@link Counts} of each value. The
-     * output does not say which start states could not be built, because such a failure may reveal a security bug.
-     */
+    /** The output does not say which start states could not be built, because that may reveal a security bug. */
     static Catalog countValuesOnKernel(Runner runner, Progress progress) {
         Capabilities capabilities = FeatureProbe.features(runner);
         ValidStartStates validStarts = new ValidStartStates(capabilities);
@@ -108,29 +91,24 @@ final class StateList {
         return tabulate(countsByValueId, validStarts, built + " of " + starts.size() + " start states were built");
     }
 
-    /** Builds a start state, and returns what the kernel reports about its pages. Empty if it cannot be built. */
+    /** Empty if the state cannot be built. */
     private static List<PageState> buildAndReadPages(Runner runner, Capabilities capabilities, StartState start) {
         AddressSpace space = AddressSpace.of(capabilities, new State(start));
         if (space == null) {
             return List.of();
         }
-        // The test program builds the start state, reports the states of the pages, and reads their contents back.
         Program buildAndReport = space.programFollowedBy(space.observationCalls(/* withVmasAndCounters= */ false));
         Program program = buildAndReport.followedBy(space.readBackCalls());
-        // The program pauses at its end. If it did not get that far, the state could not be built.
+        // The program pauses at its end, unless the state could not be built.
         Outcome outcome = runner.pauseAfter(program);
         if (!outcome.isPaused()) {
             return List.of();
         }
-        // Read what the whole program has reported. Only the pages matter here, and not the kernel's counters.
         Behaviour reported = Behaviour.of(program, outcome.trace(), FIRST_CALL, /* startCounters= */ Map.of());
         return reported.pages();
     }
 
-    /**
-     * Adds a start state to the counts of its values. A value is left out if this state hides its effect. For example,
-     * a value that describes all pages of the folio cannot be confirmed in a state whose two halves differ.
-     */
+    /** Skips a value whose effect this state hides, such as one about all pages in a folio whose halves differ. */
     private static void countValues(StartState start, List<PageState> pages, Map<Integer, Counts> countsByValueId) {
         for (Value value : start.values()) {
             if (start.countsAsTestOf(value)) {
@@ -157,7 +135,6 @@ final class StateList {
 
     private static Catalog tabulate(
             Map<Integer, Counts> countsByValueId, ValidStartStates validStarts, String lastLine) {
-        // A heading that starts with ">" aligns its column to the right.
         Table table = new Table("value", ">claimed", ">observed", "note");
         List<ObservedJson> json = new ArrayList<>();
         for (Value value : Dimension.VALUES) {

@@ -10,7 +10,6 @@ import java.util.List;
 
 /** A command that tests a kernel tree, a kernel image or C files, and gives a verdict. */
 abstract class TargetCommand extends Command {
-    /** The headings under which {@code --help} lists the options. */
     private static final OptionGroups GROUPS = new OptionGroups(List.of(
             new Group("Most used", "--tree --patch --for --watch --html"),
             new Group(

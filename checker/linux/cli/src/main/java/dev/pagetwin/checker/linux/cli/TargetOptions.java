@@ -19,18 +19,8 @@ import java.util.List;
 import picocli.CommandLine.Mixin;
 
 /**
- * The options that choose the <em>target</em>, which is what a command tests. There are three kinds:
- *
- * <ul>
- *   <li>{@code --tree}: a source tree with a patch series, which is built and booted under QEMU;
- *   <li>{@code --kernel}: a ready-made kernel image, which is booted under QEMU;
- *   <li>{@code --source}: single C files of the kernel, which run inside pagetwin's Java model. No kernel is built, and
- *       {@code --tree} only supplies files.
- * </ul>
- *
- * <p>An option that the chosen target would ignore is an error. For example,
- * {@code command.rejectOptions("with --kernel", "--tree")} fails with "--tree: has no effect with --kernel" if the user
- * has given {@code --tree}.
+ * Chooses what a command tests: {@code --tree} or {@code --kernel} under QEMU, or {@code --source} in the model, for
+ * which {@code --tree} only supplies files. An option that the target would ignore is an error.
  */
 final class TargetOptions {
     @Mixin
@@ -46,10 +36,8 @@ final class TargetOptions {
     private TreeOptions buildOptions = new TreeOptions();
 
     /**
-     * Takes the current directory as the tree if no option names a target, and rejects the options that the target
-     * would ignore.
+     * The default is the tree in the current directory. {@code onlyForSource} are options that need {@code --source}.
      *
-     * @param onlyForSource the command's own options that need {@code --source}
      * @throws BadInput if there is no target, and the current directory is no kernel tree
      */
     void chooseTarget(Command command, String... onlyForSource) {
@@ -72,8 +60,8 @@ final class TargetOptions {
     }
 
     /**
-     * Rejects each option that the chosen target would ignore. The command {@code run} calls this without {@link
-     * #chooseTarget}, which is why both methods reject {@code --tree} and {@code --patch}.
+     * {@code run} calls this without {@link #chooseTarget}, which is why both reject {@code --tree} and
+     * {@code --patch}.
      */
     void rejectIgnoredOptions(Command command) {
         if (!kernel.isKernelGiven()) {
@@ -97,9 +85,8 @@ final class TargetOptions {
     }
 
     /**
-     * Turns off the requirement that the tests cover enough of the patched code, unless the user has asked for it with
-     * {@code --fail-under}. This is for {@code run} and {@code replay}, whose tests may concern only a small part of a
-     * patch series.
+     * The tests of {@code run} and {@code replay} may concern only part of a series, so only {@code --fail-under}
+     * requires coverage.
      */
     void acceptAnyCoverage(Command command) {
         if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
@@ -111,17 +98,14 @@ final class TargetOptions {
         return sources;
     }
 
-    /** Whether the target is booted under QEMU, as opposed to C files on the model. */
     boolean bootsKernel() {
         return kernel.isKernelGiven() || buildsKernel();
     }
 
-    /** Whether the target is a kernel that is built from {@code --tree}. */
     boolean buildsKernel() {
         return sources.treeToBuild() != null;
     }
 
-    /** Returns the object that fetches or builds the kernel, for a target that {@link #bootsKernel boots one}. */
     KernelOpener kernelOpener(Command command, RunContext context) {
         return new KernelOpener(sources, kernel, cache, buildOptions, command, context);
     }
@@ -129,10 +113,8 @@ final class TargetOptions {
     // ---- the user's tests, whose handling depends on the target
 
     /**
-     * Reads the user's tests, without fetching, building or booting a kernel. A test is a program, or a litmus test: a
-     * short script of system calls. The file name {@code -} means standard input.
-     *
-     * @param exhaustive the option {@code --exhaustive}: a test of a race preempts the kernel at every instruction
+     * Fetches and builds nothing. {@code -} is standard input. An {@code exhaustive} race preempts at every
+     * instruction.
      */
     UserTests readTests(List<Path> files, boolean exhaustive) {
         if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
@@ -141,7 +123,6 @@ final class TargetOptions {
         return UserTests.read(files, exhaustive, sources.treeToBuild());
     }
 
-    /** The inputs of {@code --watch}: these tests, and the files that the kernel is made from. */
     Watch.Inputs inputsToWatch(List<Path> tests) {
         List<Path> kernelFiles = new ArrayList<>(kernel.paths());
         Path patch = sources.patch();
@@ -155,17 +136,13 @@ final class TargetOptions {
         return new Watch.Inputs(tests, sources.treeToBuild(), kernelFiles);
     }
 
-    /**
-     * Compiles those of the user's tests that are C programs, if the target is {@code --kernel}. With {@code --tree}
-     * they are compiled later, once the patch series has been read.
-     */
+    /** Only for {@code --kernel}. With {@code --tree} they are compiled later, once the series has been read. */
     UserTests compilePrograms(UserTests tests, Command command, RunContext context) {
         if (!kernel.isKernelGiven()) {
             return tests;
         }
         Setup setup = kernel.setup(cache.cache(), command, context.progress());
         try {
-            // A ready-made kernel has no source tree, and no patches.
             return tests.compile(new ProgramBuilder(setup, /* linux= */ null, Overlay.NONE, context.progress()));
         } catch (SetupException e) {
             throw new BadInput(String.valueOf(e.getMessage()));

@@ -11,9 +11,7 @@ import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that only apply to a kernel built from {@code --tree}. */
 final class TreeOptions {
-    /** The names of these options, for commands that must reject them. */
     static final String[] OPTIONS = {
         "--config", "--llvm", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
     };
@@ -61,34 +59,24 @@ final class TreeOptions {
         return config;
     }
 
-    /** Sets {@code --fail-under} to 0. */
     void acceptAnyCoverage() {
         failUnder = 0;
     }
 
-    /**
-     * Returns the clang and lld that the user asks for, or null for gcc.
-     *
-     * @throws BadInput if they are not installed
-     */
+    /** @throws BadInput if they are not installed */
     @Nullable
     Llvm llvm() {
         String value = llvmValue(llvm);
         return value == null ? null : Llvm.find(value);
     }
 
-    /**
-     * The value of {@code --llvm}, or else of the environment's LLVM. Returns null for gcc. As in kbuild, an empty
-     * value means gcc.
-     */
+    /** {@code --llvm}, or else the environment's LLVM. Null for gcc, which an empty value means, as in kbuild. */
     static @Nullable String llvmValue(@Nullable String option) {
         String value = option == null ? Subprocess.getenv("LLVM") : option;
         return value == null || value.isEmpty() ? null : value;
     }
 
     /**
-     * Validates these options, and combines them with the arguments into the request to build and test a tree.
-     *
      * @throws BadInput if the tree is not a directory, {@code --fail-under} is not 0 to 100, {@code --lcov} is not
      *     writable, or the debug options conflict
      */

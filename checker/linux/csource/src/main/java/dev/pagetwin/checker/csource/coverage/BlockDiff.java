@@ -7,24 +7,16 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Finds the {@link BasicBlock}s of one C file that the user's patch changes. These blocks must run for the patch to
- * count as tested.
- *
- * <p>A block is changed if the old file has no block with the same tokens. So layout does not matter, and a block that
- * was only moved is not changed. A block that runs only with a {@code WARN} or {@code BUG} never counts as changed,
- * since a passing test normally does not reach it. For deleted blocks, see {@link #blocksBeforeDeletions}.
+ * Finds the {@link BasicBlock}s that a patch changes: those whose tokens no old block has, so layout and moves do not
+ * count. Nor does a block that runs only with a {@code WARN} or {@code BUG}, which a passing test does not reach.
  */
 final class BlockDiff {
-    /** The first line of each function that the patch adds or changes. */
     private final List<Integer> firstLinesOfChangedFunctions = new ArrayList<>();
 
-    /** The functions before the patch. */
     private final List<SourceFunction> oldFunctions = new ArrayList<>();
 
-    /** The tokens of each block before the patch. */
     private final List<List<String>> oldBlocks = new ArrayList<>();
 
-    /** Takes the changes of {@code file} from those of the whole patch. */
     BlockDiff(List<PatchedSources.Change> changes, Path file) {
         for (PatchedSources.Change change : changes) {
             if (change.patchedCopy().equals(file)) {
@@ -37,15 +29,13 @@ final class BlockDiff {
         }
     }
 
-    /** Whether the patch adds or changes this function of the patched file. */
     boolean isChanged(SourceFunction function) {
         return firstLinesOfChangedFunctions.contains(function.first());
     }
 
     /** Takes all functions of the patched file, and returns for each the indexes of its changed blocks. */
     List<BitSet> changedBlocksOf(List<SourceFunction> functions) {
-        // Each old block can match only once. The unchanged functions take theirs first. Otherwise a new block could
-        // match one of these by having the same text, and be mistaken for old code.
+        // Each old block matches once. Unchanged functions go first, or a new block of the same text could pass as old.
         List<List<String>> unmatchedOldBlocks = new ArrayList<>(oldBlocks);
         for (SourceFunction function : functions) {
             if (!isChanged(function)) {
@@ -70,11 +60,7 @@ final class BlockDiff {
         return changedByFunction;
     }
 
-    /**
-     * A deleted block cannot run, so the block that used to lead to it counts as changed instead. For example, if the
-     * patch deletes {@code c();} from {@code a(); if (x) b(); c();}, then {@code a(); if (x)} must run. Returns the
-     * indexes of such blocks among a function's {@code newBlocks}.
-     */
+    /** A deleted block cannot run, so the block that used to lead to it counts as changed instead. */
     private BitSet blocksBeforeDeletions(String functionName, List<BasicBlock> newBlocks) {
         BitSet found = new BitSet();
         List<List<String>> newTokens =
@@ -87,8 +73,8 @@ final class BlockDiff {
             // Block 0 is the function's entry, to which no block leads.
             for (int i = 1; i < before.size(); i++) {
                 boolean isDeleted = !newTokens.contains(before.get(i).tokens());
-                // Skip a block with a guard: a condition or label in front of it. A deleted "if" needs no help here,
-                // because its condition was part of the previous block, which has therefore changed.
+                // A deleted "if" needs no help: its condition was part of the previous block, which has therefore
+                // changed.
                 if (isDeleted && before.get(i).guard().isEmpty()) {
                     BasicBlock leading = BasicBlock.leadingTo(before, i);
                     int newIndex = newTokens.indexOf(leading.tokens());

@@ -9,42 +9,27 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Splits a C function into {@link BasicBlock}s: sequences of statements that execute together.
- *
- * <p>It reads the function one {@link Unit} at a time. A unit is a statement, a brace, a label, or the header of a
- * branch or loop. For example, <code>a(); if (x) { b(); } c();</code> is read as follows:
- *
- * <pre>
- * a();      goes into the first block
- * if (x)    goes into the first block too, ends it, and becomes the guard of the next block
- * {         is skipped
- * b();      starts the second block
- * }         ends it
- * c();      starts the third block, which has no guard
- * </pre>
+ * Splits a C function into {@link BasicBlock}s. A header such as {@code if (x)} ends its block, and guards the next.
  */
 final class BlockSplitter {
     private final List<BasicBlock> blocks = new ArrayList<>();
 
-    /** Whether the last block has ended, so that the next statement starts a new one. */
     private boolean blockHasEnded;
 
-    /** The tokens of the header or label that leads to the next block; empty if there is none. */
     private List<String> nextGuard = List.of();
 
-    /** Whether a header such as {@code if (x)} was just read. A statement right after it is a body without braces. */
+    /** A statement right after a header such as {@code if (x)} is a body without braces. */
     private boolean isRightAfterHeader;
 
-    /** The nesting depths of the do loops whose closing {@code while} is still to come. */
     private final Deque<Integer> depthsOfOpenDoLoops = new ArrayDeque<>();
 
     private BlockSplitter() {}
 
-    /** Returns the blocks of a function. The first block is its entry, which may be empty. */
+    /** The first block is its entry, which may be empty. */
     static List<BasicBlock> split(SourceFunction function) {
         List<Unit> body = function.body();
         BlockSplitter splitter = new BlockSplitter();
-        splitter.startBlockAfter(body.get(0)); // the function's opening brace
+        splitter.startBlockAfter(body.get(0));
         for (int i = 1; i < body.size(); i++) {
             splitter.read(body.get(i), /* previous= */ body.get(i - 1));
         }
@@ -76,7 +61,6 @@ final class BlockSplitter {
         }
     }
 
-    /** Whether the unit does something at run time. A brace or a declaration without a value does not. */
     private static boolean isCode(Unit unit) {
         return unit.is(Kind.CONTROL) || (unit.is(Kind.STATEMENT) && !unit.isStructural() && !unit.doesNothing());
     }

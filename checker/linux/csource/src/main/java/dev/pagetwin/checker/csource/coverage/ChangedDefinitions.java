@@ -10,25 +10,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the macros, constants and variables that a patch adds or changes, and tells which of them no test has used.
- *
- * <p>A definition has no code of its own, so line coverage cannot see it. It counts as tested when a basic block that
- * mentions it has run. The block may also mention it indirectly, through other definitions. {@link UntestedCodeReport}
- * supplies the tokens of the blocks that ran.
- *
- * <p>A {@link Unit} is one piece of parsed C, such as a definition or a statement. Its {@code words()} are its tokens.
+ * Finds the macros, constants and variables that a patch changes and no test has used. Line coverage cannot see them,
+ * so one counts as tested when a block that mentions it, perhaps through others, has run.
  */
 public final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
 
     private final List<Definition> changed = new ArrayList<>();
 
-    /** The definitions of all compiled files. */
     private final List<Unit> allDefinitions = new ArrayList<>();
 
-    /**
-     * The {@code #define} lines that the preprocessor has met, without white space. A false {@code #if} hides a line.
-     */
+    /** The {@code #define} lines that no false {@code #if} hides, without white space. */
     private final Set<String> activeMacros = new HashSet<>();
 
     ChangedDefinitions(List<PatchedSources.Change> changes) {
@@ -61,7 +53,6 @@ public final class ChangedDefinitions {
         return !isMacro(unit) && (words.contains("typedef") || hasMemberList);
     }
 
-    /** Whether the two units are {@code #ifndef NAME} and {@code #define NAME}. */
     private static boolean isIncludeGuard(Unit previous, Unit unit) {
         return withoutSpaces(previous).equals("#ifndef" + unit.name())
                 && withoutSpaces(unit).equals("#define" + unit.name());
@@ -76,7 +67,6 @@ public final class ChangedDefinitions {
         return code.replaceAll("[\\s\\\\]", "");
     }
 
-    /** Whether the patch changes no definition. */
     public boolean isEmpty() {
         return changed.isEmpty();
     }

@@ -7,18 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Tells which functions, lines and tokens of the user's C code have run, for {@link UntestedCodeReport}.
- *
- * <p>The answers come from <em>probes</em>: numbered calls that pagetwin inserts at the start of each basic block. Some
- * functions take a count of pages or PTEs. They have one more probe, which fires if the count is above 1.
- *
- * <p>The lists of functions and lines include a function from a header only if the user's patch changes it.
- */
+/** Tells from the probes which of the user's C code has run. Lists a header's function only if the patch changes it. */
 final class ExecutedCode {
     private final ProbeTable probes;
 
-    /** The numbers of the probes that have fired. */
     private final Set<Integer> probesHit;
 
     ExecutedCode(ProbeTable probes, Set<Integer> probesHit) {
@@ -42,19 +34,17 @@ final class ExecutedCode {
         return probesHit.contains(probed.firstProbe());
     }
 
-    /** The functions that take a count and were called, but never with a count above 1. */
     Stream<ProbedFunction> functionsNeverCalledWithCountAboveOne() {
         return calledFunctions()
                 .filter(probed -> probed.countParameter() != null)
                 .filter(probed -> !probesHit.contains(probed.batchProbe()));
     }
 
-    /** The blocks that never ran, although their function was called. Each is named like {@code mteswap.c:57-59}. */
+    /** The blocks that never ran although their function was called, such as {@code mteswap.c:57-59}. */
     Stream<String> linesNotRun() {
         return linesNotRun(/* onlyChanged= */ false);
     }
 
-    /** The part of {@link #linesNotRun()} that the patch changes. */
     Stream<String> changedLinesNotRun() {
         return linesNotRun(/* onlyChanged= */ true);
     }
@@ -74,11 +64,7 @@ final class ExecutedCode {
         return ranges.stream();
     }
 
-    /**
-     * The tokens of the blocks that ran. Declarations without a value are in no block, but may use a macro, as in
-     * {@code char tags[TAG_BYTES];}. So their tokens are added too, for each function that was called ({@link
-     * Unit#isStructural} selects them).
-     */
+    /** Includes the declarations of each called function, which are in no block but may use a macro. */
     List<String> tokensThatRan() {
         List<String> tokens = new ArrayList<>();
         for (ProbedFunction probed : probes.functions().toList()) {

@@ -11,16 +11,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds calls of kernel functions whose effect the model cannot see, such as barriers and cache flushes.
- *
- * <p>These calls are <em>inert</em>. Either pagetwin replaces the function with a stub that does nothing, or the model
- * does the function's work anyway. A patch that removes an inert call would pass every test, even if it breaks a real
- * kernel. So {@link UntestedCodeReport} reports the removal as untested.
- *
- * <p>A {@link Unit} is one piece of parsed C, such as a statement. Its {@code words()} are its tokens.
+ * Finds calls whose effect the model cannot see, such as barriers and cache flushes. A patch that removes one would
+ * pass every test, even if it breaks a real kernel, so the removal is reported as untested.
  */
 final class InertCalls {
-    /** The names of the inert functions. A leading quote is allowed, to match inline assembly such as "dsb ish". */
+    /** A leading quote is allowed, to match inline assembly such as "dsb ish". */
     private static final Pattern INERT = Pattern.compile(
             "^\"?(smp_[rw]?mb|dsb|isb|membar|copy_page|flush_dcache_page|page_kasan_tag_reset|page_table_check_\\w+"
                     + "|__sync_icache_dcache|__sync_cache_and_tags|mte_sync_tags)\\b");
@@ -32,18 +27,9 @@ final class InertCalls {
     private static final Pattern WEAKER_FLUSH =
             Pattern.compile("^(\\w*flush_tlb\\w*_nosync|TLBF_NOSYNC|TLBF_NOWALKCACHE)$");
 
-    /**
-     * A statement with an inert call.
-     *
-     * @param depth the number of branches and loops around it
-     * @param earlier the functions that the enclosing function calls before this statement
-     * @param later the functions that the enclosing function calls after this statement
-     */
+    /** A statement with an inert call, and the functions that are called before and after it. */
     private record Site(List<String> words, int depth, Set<String> earlier, Set<String> later) {
-        /**
-         * Whether {@code patched} is this same statement, and has not moved. It must have the same tokens and the same
-         * depth. Also, no call that came before the statement may now come after it, or the reverse.
-         */
+        /** A statement has moved if its depth differs, or a call has changed sides. */
         boolean isKeptAs(Site patched) {
             return words.equals(patched.words)
                     && depth == patched.depth
@@ -62,17 +48,13 @@ final class InertCalls {
 
     private InertCalls() {}
 
-    /** The inert calls and weaker flushes among the words of some code. */
     static List<String> findAmong(List<String> words) {
         List<String> names = findNames(INERT, words);
         names.addAll(findNames(WEAKER_FLUSH, words));
         return names;
     }
 
-    /**
-     * The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. Tests on the model
-     * cannot detect that these changes are harmful.
-     */
+    /** The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
         List<String> oldTokens = tokensOfCode(before);
         List<String> newTokens = tokensOfCode(after);

@@ -8,8 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds the changes of a patch whose effect no run in the model can show. {@link UntestedCodeReport} reports them as
- * untested. There are three kinds:
+ * Finds the changes of a patch whose effect no run in the model can show:
  *
  * <ul>
  *   <li>barriers, flushes and other {@link InertCalls} that the patch removes or weakens;
@@ -30,7 +29,7 @@ final class InvisibleChanges {
         SourceFile before = change.before();
         SourceFile after = change.after();
         List<String> names = new ArrayList<>(InertCalls.weakenedBy(before, after));
-        // Report every #if that the patch removes or edits. Report a new #if only if it tests the kernel configuration.
+        // Report a new #if only if it tests the kernel configuration.
         names.addAll(without(conditionsOf(before), conditionsOf(after)));
         for (String addedCondition : without(conditionsOf(after), conditionsOf(before))) {
             if (addedCondition.contains("CONFIG_")) {
@@ -43,7 +42,6 @@ final class InvisibleChanges {
                 .map(name -> name + " (" + change.patchedCopy().getFileName() + ")");
     }
 
-    /** Subtracts one list from another. Each element of {@code removed} cancels one equal element. */
     private static List<String> without(List<String> elements, List<String> removed) {
         List<String> rest = new ArrayList<>(elements);
         removed.forEach(rest::remove);
@@ -58,9 +56,8 @@ final class InvisibleChanges {
                 .toList();
     }
 
-    /** The {@code #if}, {@code #ifdef}, {@code #ifndef} and {@code #elif} lines of a file. */
     private static List<String> conditionsOf(SourceFile file) {
-        // A unit is one parsed statement or directive. In a directive, word 0 is the "#" and word 1 is the keyword.
+        // In a directive, word 0 is the "#" and word 1 is the keyword.
         return file.units().stream()
                 .filter(unit ->
                         unit.is(Unit.Kind.IF_DIRECTIVE) && unit.words().get(1).matches("(el)?if.*"))

@@ -11,23 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Writes the patched versions of a kernel tree's files to a separate directory, and compares them with the originals.
- * The tree itself is never modified.
- */
+/** Writes patched copies of a tree's files to another directory, and compares them. Never modifies the tree. */
 public final class PatchedSources {
     private final Path tree;
-    /** The directory with the patched copies. It has the same layout as the tree. */
     private final Path copies;
-    /** The paths, within the tree, of the files that the patch changes or adds. */
     private final List<String> names;
 
     /**
-     * Writes the copies.
+     * {@code texts} has the patched files by their names in the tree, in ISO 8859-1, so that a character is a byte.
      *
-     * @param texts the patched files by their names in the tree, in ISO 8859-1, so that each character is one byte of
-     *     the file
-     * @param tree the kernel tree, which is not modified
      * @throws IOException if a copy cannot be written
      */
     public PatchedSources(Map<String, String> texts, Path tree, Path copies) throws IOException {
@@ -41,14 +33,7 @@ public final class PatchedSources {
         }
     }
 
-    /**
-     * A source file whose code the patch changes.
-     *
-     * @param name its path within the tree
-     * @param patchedCopy its patched copy
-     * @param changedFunctions the functions that are new or changed, or that use a changed macro
-     * @param oldBlocks the tokens of each basic block before the patch
-     */
+    /** A file whose code the patch changes. {@code changedFunctions} includes those that use a changed macro. */
     public record Change(
             String name,
             Path patchedCopy,
@@ -95,17 +80,13 @@ public final class PatchedSources {
         return SourceFile.of(file.toString(), Files.exists(file) ? CFile.textOf(file) : "");
     }
 
-    /** The patched copy of a file, or the file itself if unchanged. */
     public Path patchedCopyOrOriginal(Path file) {
         Path absolute = file.toAbsolutePath().normalize();
         Path copy = copies.resolve(absolute.startsWith(tree) ? tree.relativize(absolute) : file);
         return Files.exists(copy) ? copy : file;
     }
 
-    /**
-     * Returns the files that the patch adds and that must be compiled with {@code files}. These are all new headers,
-     * and each new C file that shares a directory with one of {@code files}.
-     */
+    /** The added files to compile with {@code files}: all new headers, and new C files in the same directories. */
     public List<Path> addedFiles(List<Path> files) {
         return names.stream()
                 .filter(name -> !Files.exists(tree.resolve(name)))
@@ -123,7 +104,6 @@ public final class PatchedSources {
                         .anyMatch(file -> directoryOf(file).equals(directory));
     }
 
-    /** The directory that contains a file. Unlike {@link Path#getParent}, this is never null. */
     private static Path directoryOf(Path file) {
         return file.resolveSibling(".");
     }

@@ -18,19 +18,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prepares the user's C files for measuring coverage, on behalf of {@link SourceCoverage}. It numbers their basic
- * blocks, and inserts a <em>probe</em> at the start of each: the call {@code pt_enter(number)}, which records that the
- * block ran.
- *
- * <p>The table also notes which blocks the user's patch changes. {@link BlockDiff} finds these.
- *
- * <p>Probes go into the source text, because the optimiser leaves no trace of an empty or inlined function in the
- * assembly.
+ * Inserts the probe {@code pt_enter(number)} at the start of each basic block. Probes go into the source text, because
+ * the optimiser leaves no trace of an empty or inlined function in the assembly.
  */
 final class ProbeTable {
-    /**
-     * Matches a parameter that is a count, such as {@code int nr ,} (one space between tokens). Group 2 is its name.
-     */
+    /** Matches a count such as {@code int nr ,}, with one space between tokens. Group 2 is its name. */
     private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
@@ -42,12 +34,7 @@ final class ProbeTable {
         this.changes = changes;
     }
 
-    /**
-     * Registers a file, and gives probe numbers to its functions. A function in a header gets probes only if the patch
-     * changes it, or if it uses a changed definition.
-     *
-     * @param changedNames the macros, constants and variables that the patch changes, and the definitions that use them
-     */
+    /** A header's function gets probes only if the patch changes it, or if it uses one of {@code changedNames}. */
     void addFile(Path file, Set<String> changedNames) throws IOException {
         List<SourceFunction> functions = parseFunctions(file, CFile.textOf(file));
         BlockDiff diff = new BlockDiff(changes, file);
@@ -85,13 +72,9 @@ final class ProbeTable {
         return function.units().stream().anyMatch(unit -> !Collections.disjoint(names, unit.words()));
     }
 
-    /**
-     * The name of the parameter that counts pages or PTEs. An extra probe records whether that count was ever above 1.
-     * Null if there is no such parameter, or if the function is static.
-     */
+    /** The parameter that counts pages or PTEs. Null if there is none, or if the function is static. */
     private static @Nullable String countParameterOf(SourceFunction function) {
-        // A parameter may be a function pointer, as in "void (*fn) (int nr)". Drop its own parameter list, so that its
-        // "nr" is not mistaken for a count of this function.
+        // Drop the parameter list of a function pointer, so that its "nr" is not taken for this function's count.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
         Matcher parameter = COUNT_PARAMETER.matcher(signature);
         boolean isStatic = function.isStatic();
@@ -127,12 +110,10 @@ final class ProbeTable {
         return functions().mapToInt(ProbedFunction::probeCount).sum();
     }
 
-    /** All functions with probes, in the order of their registration. */
     Stream<ProbedFunction> functions() {
         return functionsByFile.values().stream().flatMap(List::stream);
     }
 
-    /** The registered files. */
     Set<Path> files() {
         return functionsByFile.keySet();
     }

@@ -1,9 +1,6 @@
 package dev.pagetwin.checker.csource.coverage;
 
-/**
- * The cases in which the harness, pagetwin's code around the user's C, does work in place of that C or changes a call.
- * The C code is not tested for that work, so a result names each case that occurred.
- */
+/** Work that the harness does in place of the user's C, which is thus not tested. A result names each case. */
 public enum Substitution {
     SAVE_BY_PAGE(
             "saving a folio page by page",
@@ -44,12 +41,10 @@ public enum Substitution {
         this.explanation = explanation;
     }
 
-    /** A few words, for the summary of a PASS. */
     String label() {
         return label;
     }
 
-    /** A full sentence, for the notes of a report. */
     public String explanation() {
         return explanation;
     }

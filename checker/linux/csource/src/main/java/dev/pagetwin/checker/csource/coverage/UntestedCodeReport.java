@@ -9,42 +9,22 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Tells the user which parts of their C code were not tested, from the data that {@link SourceCoverage} has recorded.
- * There are three texts:
- *
- * <ul>
- *   <li>{@link #fullNotes}: the full list;
- *   <li>{@link #shortNotes}: a short form of that list, for the summary of a PASS;
- *   <li>{@link #untestedChanges}: only the code that the user's patch changes.
- * </ul>
- */
 public final class UntestedCodeReport {
-    /**
-     * This C function reads a PTE without the page table lock. The model calls it in the middle of a PTE update, as
-     * another CPU might. The full notes mention it if it ran, so that the user knows that this race was tested.
-     */
+    /** The model calls this in the middle of a PTE update, as another CPU might. The notes say that it ran. */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
-    /**
-     * The title for functions that take a count of pages or PTEs, such as {@code nr} in {@code set_ptes}, and never got
-     * more than one. All their lines may have run, but a bug that shows only from the second page on would be missed.
-     */
+    /** All lines may have run, but with a count of 1 a bug that shows from the second page on is missed. */
     private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
 
     private final ExecutedCode executed;
 
     private final List<PatchedSources.Change> changes;
-    /** The macros, constants and variables that the patch changes. */
     private final ChangedDefinitions definitions;
 
-    /** Says for each test of a CPU feature whether the code ran with the feature, without it, or both. */
     private final List<String> featureNotes;
 
-    /** Remarks on how the build departs from the user's files, for example that only part of a file was compiled. */
     private final Set<String> buildNotes;
 
-    /** The kinds of work that pagetwin has done in place of the C code, such as TLB flushes. */
     private final Set<Substitution> substitutions;
 
     UntestedCodeReport(
@@ -62,10 +42,6 @@ public final class UntestedCodeReport {
         this.substitutions = substitutions;
     }
 
-    /**
-     * Returns the full remarks for a report: the CPU features with which code ran, the functions and lines that never
-     * ran, and what pagetwin did in place of the C code.
-     */
     public List<String> fullNotes() {
         List<String> notes = new ArrayList<>();
         addListing(notes, "ran as another CPU's lockless reader: ", labelsOf(locklessReaderIfCalled()));
@@ -85,10 +61,6 @@ public final class UntestedCodeReport {
                 .filter(probed -> probed.function().name().equals(LOCKLESS_READER));
     }
 
-    /**
-     * Returns the caveats for the summary of a PASS. They are a short form of {@link #fullNotes}, with only the first
-     * few names of each kind.
-     */
     public List<String> shortNotes() {
         List<String> notes = new ArrayList<>(buildNotes);
         List<String> work = workLeftToPagetwin();
@@ -101,7 +73,6 @@ public final class UntestedCodeReport {
         return notes;
     }
 
-    /** The work for which the C code was not tested, because pagetwin ("the harness") did that work or ignored it. */
     private List<String> workLeftToPagetwin() {
         Stream<String> substituted = substitutions.stream().sorted().map(Substitution::label);
         return Stream.concat(substituted, inertCalls()).toList();
@@ -132,29 +103,24 @@ public final class UntestedCodeReport {
         return reasons;
     }
 
-    /** Whether the changed file is among the compiled ones. The compiler gets a copy of it, with the patch applied. */
     private boolean isCompiled(PatchedSources.Change change) {
         return executed.compiledFiles().contains(change.patchedCopy());
     }
 
-    /** The changed macros, constants and variables that are mentioned by no code that ran. */
     private Stream<String> unusedChangedDefinitions() {
         Set<String> used = new HashSet<>(executed.tokensThatRan());
-        // Linux announces an arch's own set_ptes() with "#define set_ptes set_ptes". Only an #ifndef reads that macro,
-        // so no code that ran need mention it. Count it as used if the function, whose signature has the name, ran.
+        // Only an #ifndef reads Linux's "#define set_ptes set_ptes", so count it as used if the function ran.
         executed.calledFunctions()
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
         return definitions.describeUnused(executed.compiledFiles(), used).stream();
     }
 
-    /** The calls that ran, but whose effect the model cannot see, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
         return InertCalls.findAmong(executed.tokensThatRan()).stream()
                 .distinct()
                 .sorted();
     }
 
-    /** The functions with their places, such as {@code mte_save_tags (mteswap.c:24)}. */
     private static Stream<String> labelsOf(Stream<ProbedFunction> functions) {
         return functions.map(ProbedFunction::label);
     }
@@ -163,7 +129,6 @@ public final class UntestedCodeReport {
         return functions.map(probed -> probed.function().name());
     }
 
-    /** Adds one line with the title and the names, unless there are no names. */
     private static void addListing(List<String> lines, String title, Stream<String> names) {
         String joined = names.collect(Collectors.joining(", "));
         if (!joined.isEmpty()) {
@@ -171,7 +136,6 @@ public final class UntestedCodeReport {
         }
     }
 
-    /** Like {@link #addListing}, but shortens a long list to its first two names. */
     private static void addShortListing(List<String> lines, String title, Stream<String> names) {
         List<String> listed = names.toList();
         if (!listed.isEmpty()) {

@@ -19,22 +19,15 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Lists the names that a C file defines and uses, and can cut the file down to some of its functions.
- *
- * <p>The file is read in two ways. {@link SourceFile} parses it into {@link Unit}s, such as statements and definitions,
- * whose {@code words()} are their tokens. {@link ScannedDefinition#scan} looks only at the layout of the lines. It
- * gives the line range of each function and variable, and still works if the file has a syntax error.
- */
+/** The names that a C file defines and uses. It is both parsed and scanned, since a scan survives a syntax error. */
 public final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
 
-    /** The parser wants a file name. Any name that ends in ".c" will do. */
+    /** The parser wants a file name, and any that ends in ".c" will do. */
     private static final String PLACEHOLDER_NAME = "file.c";
 
     // The next two patterns match text that has one space between tokens.
 
-    /** Matches a declaration, and captures the declared name. */
     private static final Pattern DECLARED = Pattern.compile(String.join(
             "|",
             "[\\w *]+ (?<function>\\w+) \\( .*", // int f ( void ) ;
@@ -43,17 +36,16 @@ public final class CFile {
     /** Matches the start of a definition that the linker does not see. */
     private static final Pattern NOT_GLOBAL = Pattern.compile(String.join(
             "|",
-            "#", // a macro
+            "#",
             "typedef ",
-            "(\\w+ )*static ", // static, or inline static
-            "(struct|union) \\w+ \\{", // the definition of a type
+            "(\\w+ )*static ",
+            "(struct|union) \\w+ \\{",
             "\\w+( =|$)")); // an enumerator: RED, or RED = 1
 
     private final List<String> lines;
     private final SourceFile parsed;
     private final List<ScannedDefinition> scannedDefinitions;
 
-    /** Reads the text of a C file or header. */
     public CFile(String text) {
         lines = text.lines().toList();
         parsed = SourceFile.of(PLACEHOLDER_NAME, text);
@@ -61,7 +53,7 @@ public final class CFile {
     }
 
     /**
-     * Reads a source file. A byte that is not UTF-8, as in an old comment, is replaced.
+     * A byte that is not UTF-8, as in an old comment, is replaced.
      *
      * @throws IOException if the file cannot be read
      */
@@ -72,8 +64,8 @@ public final class CFile {
     /** Maps function names to signatures, which have one space between words. */
     public Map<String, String> functionSignatures() {
         Map<String, String> signatures = new HashMap<>();
-        // A stray bracket hides functions from the parser, but not from the scan, so use the results of both. Otherwise
-        // pagetwin would complain that the file has no functions, before clang could report the real error.
+        // A stray bracket hides functions from the parser. Without the scan, pagetwin would complain that the file has
+        // no functions, before clang could report the real error.
         for (ScannedDefinition definition : scannedDefinitions) {
             if (definition.isFunction()) {
                 String signature = definition.head();
@@ -87,12 +79,10 @@ public final class CFile {
         return signatures;
     }
 
-    /** The tokens of some code, with one space between them. */
     private static String joinTokensWithSpaces(String code) {
         return String.join(" ", SourceFile.of(PLACEHOLDER_NAME, code).words());
     }
 
-    /** The functions, macros, types and variables that the file defines. */
     public Set<String> definedNames() {
         Set<String> names = new HashSet<>(functionSignatures().keySet());
         parsed.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(unit -> names.add(unit.name()));
@@ -122,12 +112,10 @@ public final class CFile {
         return names;
     }
 
-    /** The texts of all tokens of the file. */
     public Set<String> tokens() {
         return Set.copyOf(parsed.words());
     }
 
-    /** The tokens in the bodies of the file's functions, in the order of their first use. */
     public Set<String> tokensOfFunctionBodies() {
         Set<String> words = new LinkedHashSet<>();
         parsed.functions().forEach(function -> function.body().forEach(unit -> words.addAll(unit.words())));
@@ -139,7 +127,7 @@ public final class CFile {
         return lines.get(number - 1).strip();
     }
 
-    /** Returns the number of the first line that mentions this name, or 0 if there is none. Directives are skipped. */
+    /** Skips directives. Returns 0 if there is none. */
     public int firstLineMentioning(String name) {
         Pattern used = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
         for (int i = 0; i < lines.size(); i++) {
@@ -150,11 +138,7 @@ public final class CFile {
         return 0;
     }
 
-    /**
-     * Returns the text of the file, cut down to these functions and every definition that they use. Global variables
-     * are kept too, because a header may use them. The lines of other definitions are left blank, so line numbers stay
-     * the same.
-     */
+    /** Blanks the definitions that these functions do not need, so line numbers stay. Globals stay for the headers. */
     public String excerptWith(Set<String> functions) {
         Set<ScannedDefinition> kept = definitionsNeededBy(functions);
         List<String> keptLines = new ArrayList<>(lines);
@@ -166,7 +150,6 @@ public final class CFile {
         return String.join("\n", keptLines) + "\n";
     }
 
-    /** These functions, the global variables, and every definition that one of them uses, directly or not. */
     private Set<ScannedDefinition> definitionsNeededBy(Set<String> functions) {
         Set<ScannedDefinition> needed = new HashSet<>();
         Set<String> usedNames = new HashSet<>(functions);

@@ -8,40 +8,27 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A function or variable of a {@link CFile}, as found by a scan of the file's lines. The scan relies on the kernel's
- * style, where the braces of a function are in the first column. Unlike a parser, it still works after a syntax error.
- *
- * @param firstLine the index of its first line
- * @param lastLine the index of its last line
- * @param head the signature of a function, or the whole text of a variable, without comments
+ * A function or variable, found by a scan that relies on the kernel's style, and works after a syntax error. The lines
+ * are indexes. {@code head} is a function's signature or a variable's whole text, without comments.
  */
 record ScannedDefinition(int firstLine, int lastLine, String head, String name, boolean isFunction) {
-    /** Matches a name before a parenthesis. The first match in a signature is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
 
-    /**
-     * A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is the variable's
-     * name. It is taken to be the macro's last argument that is a single word.
-     */
+    /** In {@code static DEFINE_XARRAY(mte_pages);}, the name is taken to be the last argument that is a single word. */
     private static final Pattern VARIABLE_FROM_MACRO =
             Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
 
-    /** A plain variable, such as {@code int counts[4] = ...;}. The group is its name. */
     private static final Pattern VARIABLE =
             Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
 
-    /** Matches a definition that starts with {@code static}, or with a macro call such as {@code DEFINE_MUTEX(}. */
     private static final Pattern STATIC_OR_MACRO = Pattern.compile("(?s)\\s*(static\\b|\\w+\\().*");
 
-    /** Finds the definitions in the lines of a file. */
     static List<ScannedDefinition> scan(List<String> lines) {
         List<ScannedDefinition> found = new ArrayList<>();
-        // The first line of the definition that is being read.
         int start = 0;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
             if (line.equals("{")) {
-                // The body of a function. Its head is the lines from start to this brace. Skip to its end.
                 int end = i;
                 while (end < lines.size() - 1 && !lines.get(end).startsWith("}")) {
                     end++;
@@ -50,7 +37,6 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
                 i = end;
                 start = end + 1;
             } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
-                // A blank line, a directive or the end of a comment: the next definition starts after it.
                 start = i + 1;
             } else if (opensType(line)) {
                 // Types are not recorded, so skip to the closing brace.
@@ -66,23 +52,18 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
         return found;
     }
 
-    /** Whether a line opens the body of a struct, union or enum. */
     private static boolean opensType(String line) {
         boolean isIndented = line.startsWith("\t") || line.startsWith(" ");
         return !isIndented && line.endsWith("{") && !line.contains("=");
     }
 
-    /**
-     * Whether a line ends the definition of a variable. Usually such a line ends in a semicolon. But a macro call may
-     * lack the semicolon, so a closing parenthesis counts too, if a blank line follows.
-     */
+    /** A macro call may lack the semicolon, so a closing parenthesis before a blank line counts too. */
     private static boolean endsVariable(List<String> lines, int index) {
         String line = lines.get(index);
         boolean nextIsBlank = index + 1 < lines.size() && lines.get(index + 1).isBlank();
         return line.endsWith(";") || (line.endsWith(")") && nextIsBlank);
     }
 
-    /** Adds a function whose body opens at {@code braceLine}, if its signature has a name. */
     private static void addFunction(
             List<ScannedDefinition> found, List<String> lines, int firstLine, int braceLine, int lastLine) {
         String signature = withoutComments(lines.subList(firstLine, braceLine));
@@ -92,7 +73,6 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
         }
     }
 
-    /** Adds a variable, if these lines define one. */
     private static void addVariable(List<ScannedDefinition> found, List<String> lines, int firstLine, int lastLine) {
         String text = withoutComments(lines.subList(firstLine, lastLine + 1));
         String name = variableName(text);
@@ -116,12 +96,11 @@ record ScannedDefinition(int firstLine, int lastLine, String head, String name, 
         return !definition.contains("(") && variable.find() ? variable.group(1) : null;
     }
 
-    /** Joins the lines, and replaces their comments with spaces. */
     static String withoutComments(List<String> lines) {
         return Lexer.blank(String.join("\n", lines), Lexer.Kind.COMMENT);
     }
 
-    /** Whether this is a variable that other files can see. A variable that a macro defines does not count. */
+    /** A variable that a macro defines does not count. */
     boolean isGlobalVariable() {
         return !isFunction && !STATIC_OR_MACRO.matcher(head).matches();
     }

@@ -9,28 +9,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Replaces each non-empty inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
- *
- * <p>SPARC assembly cannot be compiled to WebAssembly. After this rewrite, an instruction such as {@code ldxa} is a
- * call of the imported function {@code pt_asm_ldxa}, which {@code AdiSandbox} implements in Java.
- */
+/** Replaces inline assembly in LLVM IR, which WebAssembly cannot run, with calls of {@code pt_asm_MNEMONIC}. */
 public final class AsmCalls {
     public static final String PREFIX = "pt_asm_";
 
     /**
-     * The operands, without white space, that a template must have for the Java versions of {@code ldxa} and
-     * {@code stxa} to be right. {@code $0}, {@code $1} and {@code $2} are the value, the address and the ASI (address
-     * space identifier).
+     * The operands that the Java versions assume: {@code $0}, {@code $1} and {@code $2} are the value, the address and
+     * the ASI.
      */
     private static final Map<String, String> OPERANDS = Map.of("ldxa", "[$1]$2,$0", "stxa", "$0,[$1]$2");
 
-    /** A quoted string of the IR. The group is its contents. */
     private static final String TEXT = "\"((?:[^\"\\\\]|\\\\.)*)\"";
-    /**
-     * Matches {@code call TYPE asm "TEMPLATE", "CONSTRAINTS"(ARGUMENTS) REST}. The groups are the call keyword, the
-     * type, the template, the constraints, the arguments and the rest of the line.
-     */
+    /** Matches {@code call TYPE asm "TEMPLATE", "CONSTRAINTS"(ARGUMENTS) REST}, with a group for each part. */
     private static final Pattern ASM = Pattern.compile(
             "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
 
@@ -39,7 +29,6 @@ public final class AsmCalls {
 
     private AsmCalls() {}
 
-    /** Returns the rewritten IR, with a declaration of each function that it now calls. */
     public static String rewrite(String ir) {
         Map<String, String> declarationsByName = new LinkedHashMap<>();
         List<String> lines = new ArrayList<>();
@@ -49,7 +38,6 @@ public final class AsmCalls {
         return String.join("\n", lines) + "\n" + String.join("\n", declarationsByName.values()) + "\n";
     }
 
-    /** Replaces the assembly in a line with a call, and declares the called function. Other lines stay as they are. */
     private static String rewriteLine(String line, Map<String, String> declarationsByName) {
         Matcher asm = ASM.matcher(line);
         String template = asm.find() ? String.valueOf(asm.group(3)) : "";
@@ -66,7 +54,6 @@ public final class AsmCalls {
                 + restOfLine;
     }
 
-    /** Turns arguments such as {@code i32 %5, i32 144} into their types, {@code i32, i32}. */
     private static String typesOf(String arguments) {
         return Stream.of(arguments.split(",\\s*"))
                 .filter(argument -> !argument.isEmpty())
@@ -75,9 +62,8 @@ public final class AsmCalls {
     }
 
     /**
-     * Returns the name of the function that replaces an assembly template, such as {@code pt_asm_ldxa}. A template with
-     * several instructions gets a name such as {@code pt_asm_membar_ldxa}. Unexpected operands give a name such as
-     * {@code pt_asm_ldxa_with_other_operands}. Java implements neither, so the C file is then refused at link time.
+     * For example {@code pt_asm_ldxa}. Several instructions or unexpected operands give a name that Java does not
+     * implement, so the file is refused at link time.
      */
     private static String nameOf(String template) {
         List<String> mnemonics = new ArrayList<>();

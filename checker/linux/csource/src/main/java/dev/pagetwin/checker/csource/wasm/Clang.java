@@ -12,28 +12,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles C to WebAssembly with the host's clang and lld. The linker is run directly, because clang would also run any
- * {@code wasm-opt} on the PATH, which strips function names.
- *
- * @param clang the compiler
- * @param linker wasm-ld
+ * Compiles C to WebAssembly with the host's clang and wasm-ld. The linker is run directly, because clang would also run
+ * any {@code wasm-opt} on the PATH, which strips function names.
  */
 public record Clang(Path clang, Path linker) {
-    /** The suffixes of the programs' names, in the order in which they are tried. */
     private static final List<String> VERSION_SUFFIXES = List.of("-19", "-20", "-21", "-22", "");
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /**
-     * Finds a clang with a matching wasm-ld.
-     *
-     * @throws SourceException if the PATH has no clang of version 19 or later with a wasm-ld
-     */
+    /** @throws SourceException if the PATH has no clang of version 19 or later with a wasm-ld */
     public static Clang find() throws SourceException {
         for (String version : VERSION_SUFFIXES) {
             Path clang = Subprocess.findOnPath("clang" + version);
             Path linker = Subprocess.findOnPath("wasm-ld" + version);
-            // Every suffix names a supported version. A clang without a suffix may be too old, so ask for its version.
+            // Every suffix names a supported version, but a clang without one may be too old.
             boolean hasSuffix = !version.isEmpty();
             if (clang != null && linker != null && (hasSuffix || isSupported(clang))) {
                 return new Clang(clang, linker);
@@ -42,7 +34,6 @@ public record Clang(Path clang, Path linker) {
         throw new SourceException("clang 19 or newer with wasm-ld is not installed: apt-get install clang-19 lld-19");
     }
 
-    /** Whether a clang is version 19 or newer. */
     static boolean isSupported(Path clang) {
         Subprocess.Result result = new Subprocess(List.of(clang.toString(), "-dumpversion"))
                 .run(Path.of(System.getProperty("java.io.tmpdir")), TIMEOUT);
@@ -51,11 +42,8 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles one file.
+     * {@code source} is as diagnostics should show it. Intermediate files go beside {@code object}.
      *
-     * @param source the path, as diagnostics should show it
-     * @param probes adds a call to each source line, which records that the line has run; null to add no calls
-     * @param object the output file; intermediate files go in the same directory
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compile(Path source, List<String> options, @Nullable LineProbes probes, Path object)
@@ -64,12 +52,8 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file that was generated from a C file. If {@code probes} is given, this takes three steps: compile to
-     * assembly, let {@code probes} insert its calls into the assembly, and assemble the result.
+     * {@code source} is an instrumented copy of {@code original}, or its LLVM IR. {@code probes} go into the assembly.
      *
-     * @param source the generated file: a copy of the C file that is instrumented for coverage, or LLVM IR from
-     *     {@link #compileToIr}
-     * @param original the C file, whose lines {@code probes} records
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compileGenerated(
@@ -105,8 +89,7 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file to LLVM IR, and writes that to {@code output}. The IR keeps any inline assembly, even if it is
-     * for another architecture, so that the caller can replace it.
+     * The IR keeps inline assembly, even of another architecture, so that the caller can replace it.
      *
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
@@ -119,7 +102,6 @@ public record Clang(Path clang, Path linker) {
     /**
      * The preprocessed text of a file, with its {@code #define} lines.
      *
-     * @param scratch a directory for temporary files
      * @throws SourceException if preprocessing fails
      */
     public String preprocess(Path source, List<String> options, Path scratch) throws SourceException, IOException {
@@ -159,8 +141,7 @@ public record Clang(Path clang, Path linker) {
                 "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
         run(clang, arguments, directoryOf(list));
         try {
-            // The output is a make rule, whose words are separated by white space and backslashes. Headers that were
-            // found have absolute paths, and missing headers do not.
+            // The output is a make rule, in which only the headers that were found have absolute paths.
             return Stream.of(Files.readString(list).split("[\\s\\\\]+"))
                     .filter(name -> name.endsWith(".h") && !name.startsWith("/"))
                     .toList();
@@ -170,7 +151,7 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Links objects. Undefined functions become imports; undefined variables are errors.
+     * Undefined functions become imports; undefined variables are errors.
      *
      * @throws SourceException if the linker reports an error or a warning
      */
@@ -192,7 +173,6 @@ public record Clang(Path clang, Path linker) {
         return Path.of(String.valueOf(file.toAbsolutePath().getParent()));
     }
 
-    /** Runs clang or the linker, and throws its diagnostics if it fails. */
     private static void run(Path program, List<String> options, Path workingDirectory) throws SourceException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(options);

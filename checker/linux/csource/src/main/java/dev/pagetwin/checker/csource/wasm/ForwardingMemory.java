@@ -8,31 +8,24 @@ import run.endive.wasm.types.DataSegment;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * The memory of a WebAssembly sandbox, with a range of addresses whose accesses are forwarded to Java. Through that
- * range, the kernel's C code works directly on the data of the Java model.
- *
- * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each integer load or store at or above
- * that address is forwarded to a {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For
- * page table code these words are the model's PTEs. For MTE tag code, they are the {@code struct page} array.
+ * A sandbox's memory, which forwards each integer access from {@link #FORWARDED_BASE} on to Java, as one of a 64-bit
+ * word, in program order. The words are the model's PTEs, or the {@code struct page} array.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 public final class ForwardingMemory implements Memory {
     /** The address at which the forwarded range starts. pagetwin's own C files must use the same address. */
     public static final int FORWARDED_BASE = 0x60000000;
 
-    /** The backing store of the forwarded range. */
     public interface ForwardedWords {
-        /** Reads a 64-bit word. Index 0 is the word at {@link ForwardingMemory#FORWARDED_BASE}. */
+        /** Index 0 is the word at {@link ForwardingMemory#FORWARDED_BASE}. */
         long read(int index);
 
-        /** Writes a 64-bit word. */
         void write(int index, long value);
     }
 
     private final ByteArrayMemory ram;
     private final ForwardedWords forwardedWords;
 
-    /** Creates a memory whose ordinary part has the given size limits. */
     public ForwardingMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
         this.ram = new ByteArrayMemory(limits);
         this.forwardedWords = forwardedWords;
@@ -51,13 +44,12 @@ public final class ForwardingMemory implements Memory {
         return forwardedWords.read(wordIndex(address)) >>> bitOffset(address);
     }
 
-    /** Writes the low bytes of {@code value} at this address. Only a write of less than a word reads the old word. */
+    /** Only a write of less than a word reads the old word. */
     private void writeForwarded(int address, long value, int bytes) {
         requireOneWord(address, bytes);
         int index = wordIndex(address);
         int shift = bitOffset(address);
         long mask = -1L >>> (Long.SIZE - Byte.SIZE * bytes); // 0xffff for two bytes
-        // The bits of the old word that lie outside the written bytes.
         long keptBits = bytes == Long.BYTES ? 0 : forwardedWords.read(index) & ~(mask << shift);
         forwardedWords.write(index, keptBits | ((value & mask) << shift));
     }

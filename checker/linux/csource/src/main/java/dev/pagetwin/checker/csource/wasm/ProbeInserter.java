@@ -4,20 +4,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Copies clang's WebAssembly assembly of one C file, and inserts a <em>probe</em> wherever the code of another C line
- * begins. A probe is the call {@code pt_at(number)}, whose number identifies the line: see {@link LineProbes}.
- *
- * <p>The debug directives tell where a C line begins. For example, if line 1 of {@code store.c} has the number 101:
- *
- * <pre>
- * .file 1 "/src" "store.c"    from here on, file 1 means store.c
- * .loc 1 7 3                  the next instructions come from line 7 of file 1
- * i32.const 107               inserted
- * call pt_at                  inserted
- * local.get 0                 the line's first instruction
- * </pre>
- */
+/** Inserts a probe of {@link LineProbes} wherever the debug directives of clang's assembly begin another C line. */
 final class ProbeInserter {
     /** The directive {@code .file NUMBER "DIRECTORY" "NAME"}, which numbers a source file. */
     private static final Pattern FILE = Pattern.compile("\\t\\.file\\t(\\d+) \"([^\"]*)\" \"([^\"]*)\".*");
@@ -27,23 +14,17 @@ final class ProbeInserter {
     private static final Pattern INSTRUCTION = Pattern.compile("\\t[a-z].*");
     private static final Pattern LOOP = Pattern.compile("\\tloop\\b.*");
 
-    /**
-     * Goes before the assembly. It declares {@code pt_at} and the stack pointer. The debug information always refers to
-     * the stack pointer, but clang declares it only if the code uses it.
-     */
+    /** The debug information always refers to the stack pointer, but clang declares it only if the code uses it. */
     private static final String DECLARATIONS = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
 
     private final Path source;
     private final int probeOfFirstLine;
     private final StringBuilder output = new StringBuilder(DECLARATIONS);
 
-    /** The number that the assembly gives to the C file; empty until its {@code .file} directive is seen. */
     private String fileNumber = "";
 
-    /** The probe number of the C line that the assembly is in. */
     private int currentProbe = LineProbes.NO_LINE;
 
-    /** Whether that C line has just begun, so that its probe must go before the next instruction. */
     private boolean needsProbe;
 
     private ProbeInserter(Path source, int probeOfFirstLine) {
@@ -51,7 +32,6 @@ final class ProbeInserter {
         this.probeOfFirstLine = probeOfFirstLine;
     }
 
-    /** Returns the assembly with probes for the lines of {@code source}. Lines from headers get no probes. */
     static String insertInto(String assembly, Path source, int probeOfFirstLine) {
         ProbeInserter inserter = new ProbeInserter(source, probeOfFirstLine);
         for (String line : assembly.split("\n", -1)) {
@@ -90,7 +70,7 @@ final class ProbeInserter {
         }
         output.append(line).append('\n');
         if (LOOP.matcher(line).matches()) {
-            // Probes also stop infinite loops. So each iteration gets one, even if the loop stays on one line.
+            // Probes also stop infinite loops, so each iteration gets one, even within a line.
             appendProbe();
         }
         if (line.equals("\tend_function")) {

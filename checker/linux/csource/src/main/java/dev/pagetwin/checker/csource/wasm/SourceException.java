@@ -2,7 +2,7 @@ package dev.pagetwin.checker.csource.wasm;
 
 import java.util.List;
 
-/** The C source cannot be read, compiled or used, or no compiler is installed. Carries the diagnostics. */
+/** The C source cannot be read, compiled or used, or no compiler is installed. */
 public final class SourceException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -28,7 +28,6 @@ public final class SourceException extends Exception {
         return limit;
     }
 
-    /** The diagnostics, one per line. */
     public List<String> lines() {
         return lines;
     }

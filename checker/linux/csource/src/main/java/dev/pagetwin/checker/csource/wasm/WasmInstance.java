@@ -18,35 +18,23 @@ import run.endive.wasm.WasmEngineException;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * A sandbox: one running instance of a {@link WasmModule}. The C code in it can access only its own memory and the
- * imports that it is given. Not thread-safe.
- *
- * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}.
- *
- * <p>A module may be compiled with {@link LineProbes}: inserted code that runs at each source line. With these probes,
- * a crash becomes a {@link Trap} that names the source line, and a call may execute only a limited number of
- * <em>steps</em> (lines and loop iterations). The sandbox can also trace which lines run.
+ * A sandbox: one instance of a {@link WasmModule}, whose C code can access only its own memory and its imports. With
+ * {@link LineProbes}, a {@link Trap} names the source line, and a call has a limit of steps. Not thread-safe.
  */
 public final class WasmInstance {
-    /** The Java implementation of a function that C imports. */
     @FunctionalInterface
     public interface ImportHandler {
         /**
-         * Handles a call from C.
-         *
-         * @param arguments the arguments; 32-bit values are sign-extended
-         * @return the result, truncated to the C type; a {@code _Bool} must be 0 or 1
+         * 32-bit arguments are sign-extended. The result is truncated to the C type; a {@code _Bool} must be 0 or 1.
          */
         long handle(long[] arguments);
     }
 
-    /** An exported C function. */
     @FunctionalInterface
     public interface Export {
         /**
-         * Calls the function.
+         * Returns 0 for a void function.
          *
-         * @return its result, or 0 if void
          * @throws Trap if it crashes or exceeds the step limit
          */
         long call(long... arguments);
@@ -59,22 +47,13 @@ public final class WasmInstance {
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
 
-    /** The state of the line probes; null if the module has none. */
     private final @Nullable ProbeVariables probes;
 
-    /** The set that receives the numbers of the executed lines; null while tracing is off. */
     private @Nullable BitSet tracedLines;
 
-    /** True during {@link #inspect}. Import handlers ask for this, to tell those calls from the calls under test. */
     private boolean inspecting;
 
-    /**
-     * Instantiates a module.
-     *
-     * @param pages the fixed memory size, in 64 KiB pages
-     * @param handlers import implementations by name; calling any other import traps
-     * @param memory creates the memory
-     */
+    /** {@code pages} is the fixed size of the memory, in 64 KiB. A call of an import without a handler traps. */
     public WasmInstance(
             WasmModule module, int pages, Map<String, ImportHandler> handlers, Function<MemoryLimits, Memory> memory) {
         this.module = module;
@@ -95,7 +74,6 @@ public final class WasmInstance {
         this.probes = lineProbes == null ? null : new ProbeVariables(instance, lineProbes);
     }
 
-    /** Adapts a handler to the WebAssembly engine. Without a handler, a call of the import traps. */
     private static HostFunction hostFunction(WasmModule.Import imported, @Nullable ImportHandler handler) {
         boolean returnsValue = !imported.type().returns().isEmpty();
         return new HostFunction(imported.module(), imported.name(), imported.type(), (_, arguments) -> {
@@ -111,7 +89,6 @@ public final class WasmInstance {
         return instance.memory();
     }
 
-    /** The address of an exported C variable or linker symbol, such as {@code __data_end}. */
     public int addressOf(String name) {
         return (int) instance.exports().global(name).getValue();
     }
@@ -123,19 +100,13 @@ public final class WasmInstance {
         return probes == null ? end : Math.min(end, probes.lowestAddress());
     }
 
-    /**
-     * Looks up an exported C function. Calls may nest: while C code is running, it may call an import or access memory
-     * that Java implements, and that Java code may call C again.
-     */
+    /** Calls may nest: an import or a forwarded access may call C again. */
     public Export export(String name) {
         ExportFunction function = instance.export(name);
         return arguments -> call(function, arguments);
     }
 
-    /**
-     * Calls a C function with a fresh step limit. The call may be nested in an outer call. So the outer call's stack
-     * pointer and remaining steps are restored afterwards, even after an exception.
-     */
+    /** Calls may nest, so the outer stack pointer and remaining steps are restored, even after an exception. */
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
         int outerSteps = probes == null ? 0 : probes.remainingSteps();
@@ -168,7 +139,6 @@ public final class WasmInstance {
         }
     }
 
-    /** Turns the failure of a call into an exception that says where in the C code it happened. */
     private RuntimeException withLocation(RuntimeException failure) {
         if (failure instanceof Unsupported) {
             // The C code has used a kernel feature that pagetwin does not model.
@@ -188,7 +158,7 @@ public final class WasmInstance {
     /** The source line, the reason and the C call stack: {@code a.c:7: double kfree, in callee < caller}. */
     private String describe(RuntimeException failure) {
         boolean ranOutOfSteps = probes != null && probes.remainingSteps() == 0;
-        // The engine adds details after "out of bounds memory access:". Drop them.
+        // Drop the engine's details after "out of bounds memory access:".
         String reason = ranOutOfSteps
                 ? "did not return after " + LineProbes.STEP_LIMIT + " lines"
                 : String.valueOf(failure.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
@@ -199,10 +169,7 @@ public final class WasmInstance {
                 + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions));
     }
 
-    /**
-     * From now on, adds the number of each executed line to the set {@code executedLines}.
-     * Null turns that off. Returns the set that was in use before.
-     */
+    /** Null turns tracing off. Returns the previous set. */
     public @Nullable BitSet traceLinesInto(@Nullable BitSet executedLines) {
         BitSet previous = tracedLines;
         tracedLines = executedLines;
@@ -212,10 +179,7 @@ public final class WasmInstance {
         return previous;
     }
 
-    /**
-     * Runs calls with which pagetwin itself reads the state of the C code. The lines that they execute are not traced,
-     * and do not count for coverage.
-     */
+    /** Runs calls that only read the C state, and so are not traced and do not count for coverage. */
     public void inspect(Runnable calls) {
         BitSet previous = traceLinesInto(null);
         inspecting = true;
@@ -227,7 +191,6 @@ public final class WasmInstance {
         }
     }
 
-    /** Whether {@link #inspect} is running. */
     public boolean isInspecting() {
         return inspecting;
     }

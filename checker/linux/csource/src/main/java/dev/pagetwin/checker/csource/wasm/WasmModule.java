@@ -15,11 +15,10 @@ import run.endive.wasm.types.FunctionImport;
 import run.endive.wasm.types.FunctionType;
 
 /**
- * Holds C code that was compiled to WebAssembly, ready to run in the JVM. The engine, Endive, translates the module to
- * Java bytecode once. After that, any thread may create a {@link WasmInstance} of it.
+ * Compiled C code, which Endive translates to Java bytecode once. Any thread may create a {@link WasmInstance} of it.
  */
 public final class WasmModule {
-    /** The name of the Java method that a WebAssembly function was translated to. The group is the function's index. */
+    /** The name of the Java method that a WebAssembly function was translated to. */
     private static final Pattern TRANSLATED_METHOD = Pattern.compile("func_(\\d+)");
 
     private final run.endive.wasm.WasmModule module;
@@ -28,13 +27,7 @@ public final class WasmModule {
 
     private final @Nullable LineProbes lineProbes;
 
-    /**
-     * Loads a module.
-     *
-     * @param wasm the output of wasm-ld
-     * @param lines describes the calls that were inserted into the code to record each executed source line; null if
-     *     none were inserted
-     */
+    /** {@code wasm} is the output of wasm-ld. {@code lines} is null if it has no probes. */
     public WasmModule(byte[] wasm, @Nullable LineProbes lines) {
         this.module = Parser.parse(wasm);
         this.machine = MachineFactoryCompiler.builder(module).compile();
@@ -54,7 +47,6 @@ public final class WasmModule {
         return lineProbes;
     }
 
-    /** An imported function. */
     record Import(String module, String name, FunctionType type) {}
 
     List<Import> imports() {
@@ -68,12 +60,10 @@ public final class WasmModule {
         return functions;
     }
 
-    /** The names of the imported functions. */
     public List<String> importNames() {
         return imports().stream().map(Import::name).toList();
     }
 
-    /** Whether the module exports something of this name. */
     public boolean hasExport(String name) {
         for (int i = 0; i < module.exportSection().exportCount(); i++) {
             if (module.exportSection().getExport(i).name().equals(name)) {
@@ -83,10 +73,7 @@ public final class WasmModule {
         return false;
     }
 
-    /**
-     * The names of the C functions in the stack trace of an exception, innermost first, each only once. Imports are
-     * left out, and so are pagetwin's own C functions, whose names start with {@code pt_}.
-     */
+    /** The C functions in a stack trace, innermost first and each once, without imports and {@code pt_} functions. */
     List<String> callStackOf(Throwable thrown) {
         List<Integer> functionIndexes = Arrays.stream(thrown.getStackTrace())
                 .map(frame -> TRANSLATED_METHOD.matcher(frame.getMethodName()))

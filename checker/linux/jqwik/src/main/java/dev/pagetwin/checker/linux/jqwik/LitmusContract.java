@@ -23,9 +23,8 @@ import org.opentest4j.TestAbortedException;
  * A base class for running litmus tests on a design from jqwik, as {@code pagetwin linux run --design} does on the
  * command line. Extend it, and implement {@link #design}.
  *
- * <p>A litmus test is a file with a short list of system calls, and with assertions about their results. A design is
- * your own Java class, which replaces a part of pagetwin's implementation, such as the code that saves tags. If the
- * design departs from the specification, a counterexample file and its HTML report are written to {@link #reports}.
+ * <p>If the design departs from the specification, a counterexample file and its HTML report are written to
+ * {@link #reports}.
  */
 @API(status = API.Status.MAINTAINED, since = "4.0")
 public abstract class LitmusContract implements RunsLitmusTests {

@@ -30,17 +30,12 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
                 + divergence.differences().get(0).place().withoutNumbers();
     }
 
-    /** Names the test and the case. */
     public String origin() {
         String values = test.describe(List.of(testCase));
         return "found by " + Output.oneLine(test.name()) + (values.isEmpty() ? "" : " for " + values);
     }
 
-    /**
-     * Shrinks the run.
-     *
-     * @throws ReferenceBug if the reference implementation fails the same steps
-     */
+    /** @throws ReferenceBug if the reference implementation fails the same steps */
     public Counterexample shrunk(Design design, Compare compare, Stop stop) {
         Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.OPTIONAL_PATHS, Set.of());
 

@@ -16,39 +16,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * Turns the runs of one litmus test on one design into the results that the user sees. Two things can go wrong:
- *
- * <ul>
- *   <li>The design <em>fails</em>: it differs from the specification. Such a failure is shrunk to a few steps, and
- *       written as a counterexample file.
- *   <li>A <em>claim</em>, an assertion of the test such as {@code require 5:tag=1}, does not hold or cannot be judged.
- *       {@link DesignVerdict} finds these claims.
- * </ul>
- *
- * @param writer writes the counterexample files
- */
+/** Turns the runs of one litmus test on one design into results, and writes counterexamples for its failures. */
 record DesignJudge(FailureWriter writer, RunContext context) {
-    /** The maximum number of failures of one test that are shrunk. Further failures are reported unshrunk. */
+    /** Further failures of a test are reported unshrunk. */
     private static final int MAX_FAILURES_SHRUNK = 5;
 
-    /**
-     * What one test has shown about one design.
-     *
-     * @param verdict the result of the test as a whole
-     * @param caveats short phrases that say what was left untested
-     */
+    /** What one test has shown about one design. {@code caveats} say what was left untested. */
     record Judgement(
             TestResult verdict, List<TestResult> failures, List<TestResult> unmetClaims, List<String> caveats) {
-        /** A new list with the verdict, the failures and the claims, in that order. */
         List<TestResult> results() {
             boolean hasFailed = !failures.isEmpty();
             List<TestResult> results = new ArrayList<>();
-            // Results with equal signatures count as one failure. So the verdict gets the first failure's signature.
+            // Results with equal signatures count as one failure, so the verdict gets the first failure's.
             results.add(hasFailed ? verdict.withSignature(failures.get(0).signature()) : verdict);
             results.addAll(failures);
             for (TestResult claim : unmetClaims) {
-                // After a failure, keep only the claims that count as failures too.
                 if (!hasFailed || claim.isNewFailure()) {
                     results.add(claim);
                 }
@@ -57,13 +39,6 @@ record DesignJudge(FailureWriter writer, RunContext context) {
         }
     }
 
-    /**
-     * Judges the runs in {@code column}, and writes a counterexample for the first few failures.
-     *
-     * @param kernelContradictsModel whether, in a case of the test, a real kernel has shown an outcome that the model
-     *     does not allow
-     * @param detail the lines to print below the verdict
-     */
     Judgement judge(
             DesignUnderTest subject,
             DesignColumn column,
@@ -81,7 +56,7 @@ record DesignJudge(FailureWriter writer, RunContext context) {
     }
 
     private TestResult shrinkAndWrite(DesignUnderTest subject, DesignFailure failure) {
-        // A max of 0 means that the amount of work is not known.
+        // A max of 0 means that the amount of work is unknown.
         context.progress().at("shrinking a failure of " + subject.heading(), /* steps= */ 0, /* max= */ 0);
         Counterexample counterexample = failure.shrunk(subject.design(), subject.compare(), context.stop());
         return writer.write(counterexample, subject.design(), Wrap.words("", failure.origin()));

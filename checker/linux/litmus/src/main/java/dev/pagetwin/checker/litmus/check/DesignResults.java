@@ -18,27 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Runs all cases of a litmus test on one design, and holds their raw results. {@link DesignColumn} then selects from
- * these results, and builds the table that the user sees.
- *
- * <p>A <em>case</em> is the test's program with one value for each variable. It runs once for each path that Linux
- * could take through it, and its {@link CaseResult} sums up these runs.
- *
- * @param runner the runner that was used, for callers that want to run a case again
- * @param runnable the cases that the design can run, and the reasons for leaving out the others
- * @param resultsByCase the result of every case that was tried, including the skipped cases, by the case's key
- */
+/** The raw results of all cases of a litmus test on one design. {@code resultsByCase} includes the skipped cases. */
 record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, CaseResult> resultsByCase) {
-    /**
-     * Runs every case of a test. A failing case does not stop the test, since the table must show all cases that fail.
-     */
+    /** A failing case does not stop the test, since the table must show all cases that fail. */
     static DesignResults run(Litmus test, Design design, Compare compare, Progress progress, Stop stop) {
         CaseRunner runner = new CaseRunner(design, compare);
         Map<Object, CaseResult> resultsByCase = new LinkedHashMap<>();
         String name = test.fileName() + " on " + design.name();
-        // The callback returns why a case is skipped, or null. We can only find that out by running the case, so the
-        // callback runs it and stores the result too.
+        // Only a run shows why a case is skipped, so the callback runs it and stores the result too.
         RunnableCases runnable = RunnableCases.of(test, DesignColumn.PAGE_SIZE, testCase -> {
             if (stop.shouldStop()) {
                 return "interrupted";
@@ -48,8 +35,7 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
                     name + String.format(Locale.ROOT, ", case %,d of %,d", resultsByCase.size() + 1, cases),
                     resultsByCase.size(),
                     cases);
-            // Some cases end with added calls that read every page back. Drop these calls, since the runner checks all
-            // pages by itself.
+            // Drop the final reads, since the runner checks all pages by itself.
             CaseResult result = runner.run(test, testCase.withProgram(testCase.programWithoutFinalReads()));
             resultsByCase.put(testCase.key(), result);
             return result.skipReason();
@@ -61,7 +47,7 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         return Optional.ofNullable(resultsByCase.get(testCase.key())).orElseThrow();
     }
 
-    /** The first failure for each distinct reason. Cases with fewer calls chosen for {@code any} come first. */
+    /** The first failure for each reason. Cases with fewer calls for {@code any} come first. */
     List<DesignFailure> failures() {
         Map<String, DesignFailure> byReason = new LinkedHashMap<>();
         for (Litmus.Case testCase : runnable.test().cases()) {
@@ -72,11 +58,6 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         return List.copyOf(byReason.values());
     }
 
-    /**
-     * Maps each {@link ModelLimit} that has affected these cases to the names of the facts that it hides. A limit is a
-     * known difference between the model and Linux. A fact is a value that a call shows, such as {@code tag}, and a
-     * hidden fact is reported as unknown.
-     */
     Map<ModelLimit, Set<String>> factsHiddenByLimits(List<Litmus.Case> cases) {
         Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         for (Litmus.Case testCase : cases) {
@@ -88,7 +69,6 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         return limits;
     }
 
-    /** The number of runs in which an allocation was made to fail. A test asks for that with {@code fail-nth}. */
     long injectedRuns() {
         return resultsByCase.values().stream()
                 .mapToLong(CaseResult::injectedRuns)

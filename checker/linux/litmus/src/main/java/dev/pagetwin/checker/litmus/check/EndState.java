@@ -21,29 +21,23 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Prints the state of the pages at the end of a litmus test, so that the user can see which state a PASS was about.
- *
- * <p>A test can have several cases, one for each combination of its variables' values. This class runs the first case
- * once more, and appends {@code observe} calls, which report the PTE, the physical page and the swap slot of every
- * mapped page. Nothing is printed if the test has an {@code observe} call of its own.
+ * Prints the pages' state at the end of the first case, so that the user sees what a PASS was about. Prints nothing if
+ * the test has an {@code observe} call of its own.
  */
 final class EndState {
     private static final int INDENT = 4;
 
     private EndState() {}
 
-    /** Returns a table of the mapped pages after one run of the first case, as lines of text. */
     static List<String> lines(Litmus test, CaseRunner runner) {
         Litmus.Case firstCase = test.cases().get(0);
-        // Some cases end with added calls that read every page back. These calls would change the state.
+        // The final reads would change the state.
         Program program = firstCase.programWithoutFinalReads();
         if (program.calls().stream().anyMatch(call -> call.type() == CallType.OBSERVE)) {
             return List.of();
         }
         List<Call> observeCalls = observeAllMappedPages(program);
         CaseResult result = runner.run(test, firstCase.withProgram(program.followedBy(observeCalls)));
-        // The case runs once for each path that Linux could take, so it can have several outcomes. Keep the outcomes
-        // that meet the test's "assume" lines, and show the first.
         List<Map.Entry<RunOutcome, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
                 .filter(entry -> meetsAssumptions(test, firstCase, entry.getKey()))
                 .toList();
@@ -51,7 +45,6 @@ final class EndState {
             return List.of();
         }
         RunOutcome shown = outcomes.get(0).getKey();
-        // The only Linux release that has this outcome, or empty if all releases have it.
         String release = outcomes.get(0).getValue().release();
         String heading = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
                 + (release.isEmpty() ? "" : " as Linux " + release)
@@ -65,19 +58,16 @@ final class EndState {
         }
         List<String> lines = new ArrayList<>(Wrap.words("  - ", heading + ":"));
         table.lines(Colours.PLAIN, Wrap.WIDTH - INDENT).forEach(line -> lines.add(" ".repeat(INDENT) + line));
-        // The table has a "?" where the model is known to differ from Linux. Explain each such difference (a "limit").
         result.limits().keySet().forEach(limit -> lines.addAll(Wrap.words("    ? is unknown: ", limit.difference())));
         return lines;
     }
 
     private static boolean meetsAssumptions(Litmus test, Litmus.Case testCase, RunOutcome outcome) {
-        // The "assume" lines refer to calls by their numbers in the test's file. The case may have inserted more calls.
         return !test.breaksAssumption(testCase, testCase.anyChoice().renumberedAsInFile(outcome));
     }
 
-    /** An {@code observe} call for each stretch of pages that is mapped at the end of the program. */
     private static List<Call> observeAllMappedPages(Program program) {
-        // Work out the final VMAs, without running the program. A call whose effect cannot be predicted is ignored.
+        // Predict the final VMAs, and ignore a call whose effect cannot be predicted.
         Memory memory = Memory.initial(program.setup());
         for (Step step : Variant.withoutRaces(program).steps()) {
             memory = Objects.requireNonNullElse(step.predictVmas(memory), memory);
@@ -85,14 +75,7 @@ final class EndState {
         return AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"));
     }
 
-    /**
-     * Adds a row for each stretch of pages whose cells are equal. The row's label, such as "A 4..7", names the process
-     * and the pages.
-     *
-     * @param callIndex the index of {@code observe} among the calls of the outcome
-     */
     private static void addRows(Table table, Call observe, RunOutcome outcome, int callIndex) {
-        // The current stretch is the pages from start to end - 1, counted from the first observed page.
         int start = 0;
         for (int end = 1; end <= observe.len(); end++) {
             List<String> cells = new PageCells(outcome, callIndex, start).cells();

@@ -5,20 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes the state of one page in three table cells: its PTE, its physical page and its swap slot. For example, the
- * cells may be "writable, dirty", "anon, tagged" and "-". A question mark stands for an unknown value.
- *
- * <p>{@link EndState} prints the table. The state comes from the {@code observe} call of a litmus test, which reports
- * <em>facts</em>: named values, such as {@code present=yes}.
- *
- * @param outcome the facts of all calls of one run
- * @param call the index of the {@code observe} call in the outcome
- * @param page the index of the page among the pages that the call observes
+ * Describes one observed page in three cells, such as "writable, dirty", "anon, tagged" and "-" for its PTE, its
+ * physical page and its swap slot. {@code call} is the index of the {@code observe}, and {@code page} an index in its
+ * range.
  */
 record PageCells(RunOutcome outcome, int call, int page) {
     private static final String UNKNOWN = "?";
 
-    /** The PTE, the page and the swap slot. */
     List<String> cells() {
         return List.of(pte(), physicalPage(), slot());
     }
@@ -43,7 +36,6 @@ record PageCells(RunOutcome outcome, int call, int page) {
         return String.join(", ", words);
     }
 
-    /** The access that a present PTE permits, or just "present" if that is unknown. */
     private String permission() {
         if (isUnknown("write")) {
             return "present";
@@ -66,7 +58,6 @@ record PageCells(RunOutcome outcome, int call, int page) {
         addNumber(words, RunOutcome.ORDER, /* usual= */ "0");
         addFlag(words, "dirty", "PG_dirty");
         addFlag(words, "mte-tagged", "tagged");
-        // Print the mapcount only if it is more than 1, or unknown.
         if (!value("mapcount").equals("0")) {
             addNumber(words, "mapcount", /* usual= */ "1");
         }
@@ -95,14 +86,12 @@ record PageCells(RunOutcome outcome, int call, int page) {
         return words.isEmpty() ? RunOutcome.NOTHING : String.join(", ", words);
     }
 
-    /** Adds {@code word} if the fact is true, and {@code word?} if it is unknown. */
     private void addFlag(List<String> words, String fact, String word) {
         if (isYes(fact) || isUnknown(fact)) {
             words.add(isYes(fact) ? word : word + UNKNOWN);
         }
     }
 
-    /** Adds {@code fact=value}, unless the value is the usual one. */
     private void addNumber(List<String> words, String fact, String usual) {
         if (!value(fact).equals(usual)) {
             words.add(fact + "=" + (isUnknown(fact) ? UNKNOWN : value(fact)));
@@ -119,7 +108,6 @@ record PageCells(RunOutcome outcome, int call, int page) {
 
     private String value(String fact) {
         List<String> values = outcome.values(call, fact);
-        // The list has a value for each page, or a single value for all pages. In that case, the index is always 0.
         return values.get(page % values.size());
     }
 }

@@ -10,17 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * Selects and counts the runs of a litmus test that a {@link DesignColumn} shows. For each case (a concrete program of
- * the test), it converts the {@link CaseResult} into a {@link CaseRuns}, the form that the table of outcomes needs.
- *
- * <p>A test can say in {@code assume} lines which outcomes it is about. The runs with other outcomes are left out.
- */
+/** Converts each {@link CaseResult} into a {@link CaseRuns}, without the runs that break an {@code assume} line. */
 final class RunsInTable {
     private final DesignResults results;
     private final Litmus test;
 
-    /** The runs that the table shows, by {@link Litmus.Case#key}. */
     private final Map<Object, CaseRuns> runsByCase = new HashMap<>();
 
     private long runsShown;
@@ -37,7 +31,6 @@ final class RunsInTable {
         return table;
     }
 
-    /** Adds the cases that differ only in the calls inserted at a line {@code any}, which stands for every call. */
     private void addFamily(List<Litmus.Case> family) {
         // If every run of the family breaks an assumption, keep them all, so that the table shows what happened.
         boolean appliesAssumptions = family.stream().anyMatch(this::hasRunThatMeetsAssumptions);
@@ -56,10 +49,9 @@ final class RunsInTable {
     private void addOutcomes(Litmus.Case testCase, boolean appliesAssumptions) {
         CaseResult result = results.resultOf(testCase);
         CaseRuns inTable = runsOf(testCase);
-        // A real kernel may run a case with added or reordered calls. The model runs it exactly as written.
+        // A real kernel may get added or reordered calls, but the model runs a case exactly as written.
         Variant variant = Variant.exactly(testCase.program());
         result.outcomes().forEach((rawOutcome, runsWithOutcome) -> {
-            // The calls inserted for "any" have shifted the later calls. Restore the numbers of the test's file.
             RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
             int count = runsWithOutcome.count();
             if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
@@ -85,18 +77,15 @@ final class RunsInTable {
         }
     }
 
-    /** The runs of a case. A case that has not run gets an empty entry. */
     CaseRuns runsOf(Litmus.Case testCase) {
         return runsByCase.computeIfAbsent(testCase.key(), _ -> new CaseRuns());
     }
 
-    /** Whether the test's assumptions have removed all runs of a case. */
     boolean isLeftOutByAssume(Litmus.Case testCase) {
         return !runsOf(testCase).hasRun()
                 && !results.resultOf(testCase).outcomes().isEmpty();
     }
 
-    /** The number of cases in which some run has failed a check. */
     long failedCases() {
         return runsByCase.values().stream()
                 .filter(runs -> runs.failedRuns() > 0)

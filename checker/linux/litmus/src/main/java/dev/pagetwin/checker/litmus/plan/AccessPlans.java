@@ -34,20 +34,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * Builds the {@link Plan} of a litmus test's call that reads or writes data or tags. A plan says which operations of
- * the specification (the model) the call runs, and which values it reports.
- *
- * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults until
- * the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
- * {@code onSignal} gives for the signal's name.
- *
- * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model.
- *
- * @param range the pages that the call names
- * @param sizes the folio sizes that a fault may allocate
- */
+/** Builds the {@link Plan} of a call that reads or writes data or tags. */
 record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     /** In these calls the kernel makes the access, and returns an error in place of a signal. */
     private static final Set<CallType> KERNEL_ACCESSES = EnumSet.of(
@@ -62,25 +49,21 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     private static final Plan REPORT_NO_SIGNAL = report(Remark.Kind.SIGNAL, "none");
 
-    /** Reports the data and the tag of these granules in each page. A granule is the 16 bytes that share a tag. */
     Plan read(List<Integer> granules) {
         return range.forEachPage(va -> forEachIn(granules, granule -> readGranule(va, granule)));
     }
 
-    /** A load of data, and then of the tag with the instruction {@code ldg}. Each of the two may fault. */
+    /** A load of data, and then an {@code ldg}. Each may fault. */
     private Plan readGranule(Va va, int granule) {
         Plan noData = report(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = report(Remark.Kind.TAG, Remark.NOTHING);
         FaultPlans faults = readFaults(va);
-        // Only one signal is reported for each granule, and the load of the data reports it. So if the load of the tag
-        // is refused, report only that the tag is missing.
+        // A granule reports only one signal, that of the data's load. A refused ldg only lacks its tag.
         Plan readTag = faults.thenAccess(loadTag(va, granule), _ -> noTag);
-        // If the load of the data is refused, report the signal, and neither data nor tag.
         return faults.thenAccess(
                 sequence(loadData(va), readTag), signalName -> sequence(reportSignal(signalName), noData, noTag));
     }
 
-    /** A load from the first page, which reports the data that it has read. */
     Plan load() {
         return readFaults(range.va()).thenAccess(loadData(range.va()), reportSignalWithoutValue(Remark.Kind.DATA));
     }
@@ -88,11 +71,9 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     /** A load by the kernel through a read-only pin ({@code pin_user_pages}). An anonymous page must be exclusive. */
     Plan pinnedLoad() {
         FaultPlans faults = readFaults(range.va());
-        // Fault the page in, make it exclusive to this process, and then load from it.
         return faults.thenAccess(sequence(faults.unshare(), load()), reportSignalWithoutValue(Remark.Kind.DATA));
     }
 
-    /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
         return readFaults(range.va())
                 .thenAccess(
@@ -100,7 +81,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
                         reportSignalWithoutValue(Remark.Kind.TAG));
     }
 
-    /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
+    /** A load through a tagged pointer, with a tag check fault if its tag is not the granule's. */
     Plan checkedLoad() {
         Op ldg = new Ldg(range.mm(), range.va(), call.get(Arg.GRANULE));
         // Machines are immutable, so apply() only looks at the granule's tag. runOpIfPossible() does the real load.
@@ -117,15 +98,12 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return readFaults(range.va()).thenAccess(access, reportSignalWithoutValue(Remark.Kind.TAG));
     }
 
-    /** Loads from a page that needs no more faults, reports the data, and marks the PTE as accessed. */
     private Plan loadData(Va va) {
         return sequence(
                 REPORT_NO_SIGNAL, runAndReportValue(Remark.Kind.DATA, new Load(range.mm(), va)), setAccessFlag(va));
     }
 
-    /**
-     * Loads a tag from a page that needs no more faults, and reports it. Without {@code PROT_MTE} every tag reads as 0.
-     */
+    /** Without {@code PROT_MTE} every tag reads as 0. */
     private Plan loadTag(Va va, int granule) {
         Plan readTag = runAndReportValue(Remark.Kind.TAG, new Ldg(range.mm(), va, granule));
         // The model rejects Ldg on a page without PROT_MTE.
@@ -133,7 +111,6 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return sequence(firstThatCanRun(readTag, readZero), setAccessFlag(va));
     }
 
-    /** Runs an operation that reads a value, and reports that value. */
     private static Plan runAndReportValue(Remark.Kind kind, Op op) {
         return withState(m -> {
             // Applying the operation only previews its result, since machines are immutable.
@@ -143,14 +120,12 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         });
     }
 
-    /** Sets the PTE's access flag, if it is not set yet. */
     private Plan setAccessFlag(Va va) {
         return when(
                 m -> m.mm(range.mm()).ptes().get(va) instanceof Pte.Present pte && pte.age() != AccessFlag.YOUNG,
                 runOpIfPossible(new Age.Touch(range.mm(), va)));
     }
 
-    /** A store to each page. */
     Plan store() {
         return range.forEachPage(va -> {
             Plan store = runOp(new Store(range.mm(), va, dataWritten(va)));
@@ -165,15 +140,12 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return writeFaults(range.va()).thenAccess(sequence(REPORT_NO_SIGNAL, write), this::reportSignal);
     }
 
-    /** Stores tags into the call's granules of each page. */
     Plan stg() {
         return range.forEachPage(va -> storeTags(va, call.get(Arg.GRANULE)));
     }
 
-    /** Stores the tags of one page, from {@code granule} up to the call's last granule. */
     private Plan storeTags(Va va, int granule) {
         if (granule == call.get(Arg.GRANULE) + call.get(Arg.GRANULES)) {
-            // All granules are done, and no store was refused.
             return REPORT_NO_SIGNAL;
         }
         Op stg = new Stg(range.mm(), va, granule, valueWritten(va, granule));
@@ -182,12 +154,11 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return writeFaults(va).thenAccess(sequence(runOpIfPossible(stg), storeRemainingTags), this::reportSignal);
     }
 
-    /** The byte or tag that the call writes to one granule. The value can depend on the page's index in the call. */
     private int valueWritten(Va va, int granule) {
         return call.valueWritten(va.index() - call.va(), granule);
     }
 
-    /** The data that the call writes to a page. The model keeps only one small number as the data of a whole page. */
+    /** The model keeps only one small number as the data of a whole page. */
     int dataWritten(Va va) {
         return CallPlans.dataValue(valueWritten(va, call.get(Arg.GRANULE)));
     }
@@ -196,15 +167,14 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
     Plan ptracePokeTag() {
         Op poke = new Ptrace.Poke(range.mm(), range.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
         Plan access = sequence(REPORT_NO_SIGNAL, runOp(poke), runOp(new Ptrace.Finish(range.mm())));
-        // If the poke is refused although the address has a VMA, then the VMA is not writable. Linux would force the
-        // write, but the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
+        // With a VMA, the poke was refused as not writable. Linux would force the write, but the model cannot.
         Predicate<Machine> hasVma = m -> m.mm(range.mm()).vmas().has(range.va());
         Function<String, Plan> onSignal = signalName ->
                 when(hasVma, unsupported("ptrace.poke without write permission"), reportSignal(signalName));
         return writeFaults(range.va()).thenAccess(access, onSignal);
     }
 
-    /** The page faults of one access. After a failed allocation the fault is taken again. */
+    /** After a failed allocation the fault is taken again. */
     private FaultPlans faults(Va va, boolean write) {
         return new FaultPlans(range.mm(), va, write, sizes, /* afterFailedAllocation= */ DO_NOTHING);
     }
@@ -222,7 +192,6 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return report(Remark.Kind.SIGNAL, KERNEL_ACCESSES.contains(call.type()) ? "error" : signalName);
     }
 
-    /** The handler for a refused read. It reports the signal, and that no data or tag was read. */
     private Function<String, Plan> reportSignalWithoutValue(Remark.Kind kind) {
         return signalName -> sequence(reportSignal(signalName), report(kind, Remark.NOTHING));
     }

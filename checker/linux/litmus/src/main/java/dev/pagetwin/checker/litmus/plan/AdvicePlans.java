@@ -34,18 +34,13 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.function.Predicate;
 
 /**
- * Builds the {@link Plan}s of the calls that page out, age, free, split or read in the pages of a range. A plan says
- * which operations of the specification (the model) a call of a litmus test runs. For madvise(2), the caller,
- * {@link CallPlans}, deals with holes and with VMAs that refuse the advice.
- *
- * <p>The combinators come from {@link Plans}. {@code usually}, {@code usuallyIf}, {@code usuallyNot} and {@code prefer}
- * give Linux's normal choice, where a kernel would also be free to choose otherwise. {@code either} explores all its
- * alternatives. {@code m} is always the state of the model.
+ * Builds the {@link Plan}s that page out, age, free, split or read in a range. {@link CallPlans} deals with holes and
+ * with VMAs that refuse the advice.
  */
 final class AdvicePlans {
     private AdvicePlans() {}
 
-    /** {@code MADV_PAGEOUT}. A folio that another process maps too is skipped. */
+    /** {@code MADV_PAGEOUT}, which skips a folio that another process maps too. */
     static Plan pageout(PageRange range) {
         return sequence(splitFoliosPartlyInRange(range), range.forEachFolio(folio -> pageoutFolio(range, folio)));
     }
@@ -56,10 +51,7 @@ final class AdvicePlans {
         return usuallyIf(isExclusiveAndInRange, ReclaimPlans.reclaim(folio));
     }
 
-    /**
-     * process_madvise(2) with {@code MADV_PAGEOUT}. On a real kernel, the test passes two ranges: first the upper half
-     * of the pages, and then the lower half. The plan does the same.
-     */
+    /** process_madvise(2) with {@code MADV_PAGEOUT}: the upper half first, as the test does on a real kernel. */
     static Plan pageoutHalves(PageRange range) {
         int half = range.len() / 2;
         Plan upper = new PageRange(range.mm(), range.va().plus(half), range.len() - half)
@@ -99,10 +91,7 @@ final class AdvicePlans {
         return prefer(freeWholeFolio(range, va), freeSinglePage);
     }
 
-    /**
-     * Marks the folio at an address as lazyfree in one batch. The plan cannot run unless the range maps the whole
-     * folio.
-     */
+    /** The plan cannot run unless the range maps the whole folio. */
     private static Plan freeWholeFolio(PageRange range, Va va) {
         return withState(m -> {
             Pte.Present pte = m.mm(range.mm()).present(va);
@@ -110,8 +99,7 @@ final class AdvicePlans {
                 return CANNOT_RUN;
             }
             Plan free = runOp(new Batch.Free(range.mm(), va));
-            // If a shared folio is PMD-mapped, Linux 6.12 frees it. Linux 7.3.8 skips it, and 7.3.11 frees it, so the
-            // plan for 7.3 explores both.
+            // Linux 6.12 frees a shared PMD-mapped folio. 7.3.8 skips it and 7.3.11 frees it, so 7.3 explores both.
             Plan freeSharedPmd = onLinux612Or73(/* onLinux612= */ free, /* onLinux73= */ either(free, DO_NOTHING));
             boolean isSharedPmd =
                     m.mm(range.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m);
@@ -119,15 +107,12 @@ final class AdvicePlans {
         });
     }
 
-    /** Records a known difference from Linux (a model limit), so that the values it affects are reported as unknown. */
     private static Plan recordIfOnlyLinuxFrees(PageRange range, Pfn folio) {
         return when(m -> isLazyFreedOnlyByLinux(m, range, folio), recordModelLimit(PlanLimit.FREE_OF_SHARED_PAGE));
     }
 
     /**
-     * Whether Linux would mark a shared folio as lazyfree, while the model skips it. Linux checks whether other
-     * processes map the folio only if the folio is dirty or in the swap cache. The model always protects the data of
-     * other processes.
+     * Linux checks whether other processes map a folio only if it is dirty or in the swap cache. The model always does.
      */
     private static boolean isLazyFreedOnlyByLinux(Machine m, PageRange range, Pfn head) {
         Folio folio = m.folio(head);
@@ -156,10 +141,8 @@ final class AdvicePlans {
     }
 
     /**
-     * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Linux splits the VMA at the ends of the range, and so splits a
-     * PMD mapping that crosses an end. The plan does only this PMD split, because the model's VMAs do not have the
-     * flags {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. The code that runs the plans skips a test in which these
-     * flags would matter.
+     * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE} split the VMA, and so a PMD mapping that crosses an end. The
+     * model lacks these VMA flags, so the plan only splits the PMD. A test in which the flags matter is skipped.
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {
@@ -187,7 +170,7 @@ final class AdvicePlans {
         return ifPossible(Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Willneed(mm, va, page)));
     }
 
-    /** Splits each folio into folios of the given order. Does nothing for order 1, which anonymous memory lacks. */
+    /** Does nothing for order 1, which anonymous memory lacks. */
     static Plan split(PageRange range, int order) {
         boolean isValidOrder = order == 0 || order >= FolioSizes.MIN_LARGE_ORDER;
         return isValidOrder ? range.forEachFolio(folio -> usually(MigrationPlans.split(folio, order))) : DO_NOTHING;

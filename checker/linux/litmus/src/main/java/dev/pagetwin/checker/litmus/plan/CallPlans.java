@@ -25,30 +25,18 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Maps each call of a litmus test, a system call or a memory access, to its {@link Plan}. The plan says which
- * operations of the specification (the model) correspond to what Linux does in that call. {@link OpCalls} has the
- * reverse mapping.
- *
- * <p>A plan has only operations that Linux could perform in this call. So the plan of a load, for example, never has a
- * write fault. If the model does not support a call or an argument, the plan is {@code unsupported(feature)}, and the
- * test's case is skipped.
- *
- * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model. {@code call.has(arg)} means that the argument differs from its default.
- *
- * @param sizes the folio sizes that are enabled
- * @param shownGranules the granules (16-byte units of a page) whose data and tags the call {@code read} reports
+ * Maps each call to its {@link Plan}, which has only operations that Linux could perform in that call. If the plan is
+ * {@code unsupported}, the case is skipped. {@code call.has(arg)} means that the argument differs from its default.
  */
 public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
-    /** The number of data values that a page of the model can have. */
     public static final int DATA_VALUES = 16;
 
     /** The maximum size in pages of the model's only file, a shmem file. */
     public static final int MAX_FILE_PAGES = 1024;
 
     /**
-     * The arguments that may differ from their defaults. Later checks still reject some of their values.
-     * {@code FAIL_NTH}, {@code RACE} and {@code DELAY} do not change a plan: the code that runs the plans handles them.
+     * The arguments that may differ from their defaults, though later checks reject some values. {@code FAIL_NTH},
+     * {@code RACE} and {@code DELAY} do not change a plan: the code that runs it handles them.
      */
     private static final Set<Arg> SUPPORTED_ARGS = EnumSet.of(
             Arg.MM,
@@ -81,33 +69,25 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** For an argument that is not in {@link #SUPPORTED_ARGS}, the plans support only its default and these values. */
     private static final Set<String> SUPPORTED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
-    /** For {@link PageRange#adviseMappedParts}: no VMA refuses the advice. */
     private static final Predicate<Vma> NEVER_REFUSED = _ -> false;
 
-    /**
-     * Maps a byte that a call writes to one of the model's data values. The bytes 1 to 15 stay as they are, 16 gives 1,
-     * 17 gives 2, and so on. Only 0 gives 0, since the kernel treats zero-filled pages specially.
-     */
+    /** The bytes 1 to 15 stay, 16 gives 1, and so on. Only 0 gives 0, since the kernel treats zero pages specially. */
     public static int dataValue(int written) {
         return written == 0 ? 0 : 1 + (written - 1) % (DATA_VALUES - 1);
     }
 
-    /** The plan of a call. The plan first waits until the calling process exists and has been forked completely. */
+    /** The plan first waits until the calling process exists and has been forked completely. */
     public Plan of(Call call) {
         MmId mm = MmId.of(call.mm());
         return when(m -> m.alive(mm) && !m.beingForked(mm), planOf(call), WAIT);
     }
 
-    /**
-     * Names the part of a call that the model never supports, such as {@code mmap map=private}. Returns null if the
-     * model supports the call.
-     */
+    /** The part of a call that the model never supports, such as {@code mmap map=private}, or null. */
     public static @Nullable String unsupportedPartOf(Call call) {
         Plan plan = new CallPlans(FolioSizes.SMALL, List.of()).planOf(call);
         return plan instanceof Plans.Unsupported missing ? missing.feature() : null;
     }
 
-    /** Checks that the model supports the call's arguments, and then finds its plan. */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
             boolean differsFromDefault = call.has(arg);
@@ -130,7 +110,6 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         return accessPlan(call, range, new AccessPlans(call, range, sizes));
     }
 
-    /** The plans of the calls that read, write or pin memory. Other calls go on to {@link #mappingPlan}. */
     private Plan accessPlan(Call call, PageRange range, AccessPlans accesses) {
         return switch (call.type()) {
             case READ -> accesses.read(shownGranules);
@@ -152,7 +131,6 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
-    /** The plans of the calls that change VMAs, processes or the file. Other calls go on to {@link #pagingPlan}. */
     private Plan mappingPlan(Call call, PageRange range, PopulatePlans populating) {
         MmId mm = range.mm();
         return switch (call.type()) {
@@ -160,13 +138,12 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MUNMAP -> VmaPlans.munmap(range);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             case MPROTECT -> mprotect(call, range, populating);
-            // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
+            // KSM finds a merged page by its address, so Linux unmerges a range before it moves.
             case MREMAP ->
                 sequence(
                         call.get(Arg.TO) == call.va() ? DO_NOTHING : KsmPlans.unmerge(range, sizes),
                         MremapPlans.mremap(call, range),
                         populating.populateGrownPart());
-            // Lock the VMAs up to the first hole, and then fault their pages in if the call asks for that.
             case MLOCK ->
                 sequence(
                         range.forPagesBeforeFirstHole(part -> runOp(new Mlock(mm, part.va(), part.len()))),
@@ -194,13 +171,11 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
-    /** Changes the protection up to the first hole, and then faults in the mlocked pages that became writable. */
     private static Plan mprotect(Call call, PageRange range, PopulatePlans populating) {
         return range.forPagesBeforeFirstHole(part -> populating.mprotectThenPopulateLocked(
                 part, VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
     }
 
-    /** The plans of the calls that populate, reclaim, migrate or merge pages. */
     private Plan pagingPlan(Call call, PageRange range, PopulatePlans populating) {
         return switch (call.type()) {
             case POPULATE_READ -> populating.populate(/* write= */ false);
@@ -223,8 +198,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case KSM -> range.adviseMappedParts(NEVER_REFUSED, KsmPlans::merge);
             case UNMERGEABLE -> range.adviseMappedParts(NEVER_REFUSED, part -> KsmPlans.unmerge(part, sizes));
             case HUGEPAGE, NOHUGEPAGE -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::adviseHugePages);
-            // These calls change nothing in the model. OBSERVE only looks at the state. SLEEP has no I/O to wait for,
-            // since each call completes its own I/O. THP only changes the folio sizes for later calls.
+            // SLEEP has no I/O to wait for, since each call completes its own. THP only changes later folio sizes.
             case OBSERVE, SLEEP, THP -> DO_NOTHING;
             default -> unsupported(call.type().text());
         };

@@ -29,19 +29,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Builds the {@link Plan} of {@code MADV_COLLAPSE}, which copies the small pages of each PMD-sized range into one THP.
- * The plan says which operations of the specification (the model) this call of a litmus test runs.
- *
- * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usually} runs its
- * plan if possible, although a kernel would also be free to skip it. {@code m} is always the state of the model.
- */
+/** Builds the {@link Plan} of {@code MADV_COLLAPSE}. */
 final class CollapsePlans {
     private CollapsePlans() {}
 
     /**
-     * {@code MADV_COLLAPSE} on each aligned range of a PMD's size. The call's return value is reported as unknown,
-     * because Linux has several errors for a refused collapse, and the model cannot tell which applies.
+     * The result is unknown: Linux has several errors for a refused collapse, and the model cannot tell which applies.
      */
     static Plan collapse(PageRange range, FolioSizes sizes) {
         // If the test has not enabled PMD-sized folios, use the PMD order of a machine with 4K pages.
@@ -54,17 +47,12 @@ final class CollapsePlans {
                 forEachIn(pmdStarts, va -> usually(collapseOnePmd(range.mm(), va, pmdOrder, sizes))));
     }
 
-    /** Whether the address is aligned to a PMD's size, and that PMD ends within the range. */
     private static boolean startsWholePmdIn(PageRange range, Va va, int pmdOrder) {
         int rangeEnd = range.va().index() + range.len();
         return Bounds.aligned(va.index(), pmdOrder, rangeEnd);
     }
 
-    /**
-     * Collapses one aligned range. The pages are swapped in and copied to a large folio, or the collapse gives up at a
-     * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, for example a range that is in swap or
-     * was just forked.
-     */
+    /** May give up at a page that needs I/O. Linux 6.12 also skips a range without a writable PTE. */
     private static Plan collapseOnePmd(MmId mm, Va start, int order, FolioSizes sizes) {
         List<Va> pages = new PageRange(mm, start, 1 << order).pages();
         return withState(m -> {
@@ -73,10 +61,8 @@ final class CollapsePlans {
                 return unsupported("large shmem folios");
             }
             List<Plan> alternatives = new ArrayList<>();
-            // The collapse succeeds: all pages are swapped in and copied.
             alternatives.add(sequence(faultInSwappedPages(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
-            // Or the collapse gives up at one page. It has swapped in the earlier pages, and has started this page's
-            // read.
+            // Or it gives up at one page, after swapping in the earlier ones and starting this page's read.
             for (Va needingIo : firstAndLastNeedingIo(m, mm, pages)) {
                 List<Va> pagesBefore = pages.subList(0, pages.indexOf(needingIo));
                 alternatives.add(sequence(faultInSwappedPages(mm, pagesBefore, sizes), startRead(mm, needingIo)));
@@ -95,9 +81,8 @@ final class CollapsePlans {
     }
 
     /**
-     * The pages at which the plan lets a collapse give up. Linux may give up at any page that it has to read from an
-     * asynchronous swap device. Each such page would cost one more run of the test, and runs with a THP are slow. So
-     * only the first and the last of these pages are tried.
+     * Linux may give up at any page on an asynchronous swap device, but runs with a THP are slow, so only two are
+     * tried.
      */
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> needingIo =
@@ -105,7 +90,7 @@ final class CollapsePlans {
         return needingIo.size() <= 2 ? needingIo : List.of(needingIo.getFirst(), needingIo.getLast());
     }
 
-    /** The slot of a page, if a fault would have to wait for its I/O. Otherwise null. A page of zeros needs no I/O. */
+    /** Null unless a fault would wait for the slot's I/O. A page of zeros needs none. */
     private static @Nullable SlotId slotNeedingIo(Machine m, MmId mm, Va va) {
         Pte.Swap entry = m.mm(mm).swap(va);
         if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
@@ -116,7 +101,6 @@ final class CollapsePlans {
         return needsRead ? entry.slot() : null;
     }
 
-    /** Takes a read fault on each of the pages that is in swap. */
     private static Plan faultInSwappedPages(MmId mm, List<Va> pages, FolioSizes sizes) {
         return forEachIn(pages, va -> faultInIfSwapped(mm, va, sizes));
     }
@@ -126,7 +110,6 @@ final class CollapsePlans {
         return when(m -> m.mm(mm).swap(va) != null, faults.thenAccess(DO_NOTHING, _ -> DO_NOTHING));
     }
 
-    /** Reads a page into the swap cache, and does not map it. */
     private static Plan startRead(MmId mm, Va va) {
         return withState(m -> {
             SlotId slot = slotNeedingIo(m, mm, va);
@@ -134,21 +117,17 @@ final class CollapsePlans {
                 return DO_NOTHING;
             }
             Plan read = Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page));
-            // If the read is possible, it is followed by the readahead of neighbouring pages.
             return ifPossible(sequence(read, new ReadaheadPlans(mm, va).afterRead()));
         });
     }
 
-    /**
-     * Allocates the large folio, copies the pages into it, and maps it. A test may make the allocation fail. The
-     * operations here have {@code busy=false}: no other task holds a temporary reference to a page.
-     */
+    /** {@code busy=false} says that no other task holds a temporary reference to a page. */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
         Plan allocate =
                 Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
         Plan failToAllocate = runOp(new Collapse(mm, start, order, Allocation.FAILED, /* busy= */ false));
         Plan allocateOrFail = orInjectedFailure(ifPossible(allocate), failToAllocate);
-        // Linux maps the new folio with a PMD, but the model maps it with PTEs. Record that known difference.
+        // Linux maps the new folio with a PMD, but the model maps it with PTEs.
         Plan install = sequence(runOp(new Collapse.Install(mm)), recordModelLimit(PlanLimit.COLLAPSE_TO_PMD));
         // If the allocation has failed, the other two steps cannot run, and are skipped.
         return sequence(allocateOrFail, runOpIfPossible(new Collapse.Copy(mm)), ifPossible(install));

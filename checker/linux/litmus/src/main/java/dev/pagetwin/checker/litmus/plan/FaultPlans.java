@@ -43,45 +43,23 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them. The plan
- * says which operations of the specification (the model) these faults run. {@link #thenAccess} is the entry point, and
- * loops:
- *
- * <ol>
- *   <li>If the PTE permits the access, the access follows.
- *   <li>If the VMA forbids it, a signal follows.
- *   <li>Otherwise the handler for this kind of PTE runs, and the access is tried again.
- * </ol>
- *
- * <p>The combinators come from {@link Plans}. {@code prefer} and {@code usually} give Linux's normal choice, where a
- * kernel would also be free to choose otherwise. {@code orInjectedFailure(plan, failure)} also explores
- * {@code failure} if the test makes allocations fail.
- *
- * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
- * temporary reference to the page.
- *
- * @param write whether the access is a write
- * @param sizes the folio sizes that a fault may allocate
- * @param afterFailedAllocation runs after a failed allocation. Unless it ends the call, the fault is taken again
+ * Builds the {@link Plan} for the page faults of one access, as {@code handle_mm_fault} takes them. After a failed
+ * allocation, {@code afterFailedAllocation} runs, and unless it ends the call, the fault is taken again.
  */
 record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFailedAllocation) {
     /** The default of {@code fault_around_bytes} is 16 pages. */
     private static final int FAULT_AROUND_ORDER = 4;
 
-    /** Reports that the access takes a page fault, for the call's fault counter. */
     private static final Plan REPORT_FAULT = report(Remark.Kind.FAULT, "");
 
     /**
-     * Takes faults until the PTE permits the access, and then runs {@code access} at once. Callers read as "the faults,
-     * then the access": {@code faults.thenAccess(load, onSignal)}.
-     *
-     * @param onSignal gives the plan for a refused access, from the name of the signal
+     * Takes faults until the PTE permits the access, and runs {@code access} at once. {@code onSignal} handles a
+     * refusal.
      */
     Plan thenAccess(Plan access, Function<String, Plan> onSignal) {
         return sequence(when(m -> !ptePermits(m), REPORT_FAULT), faultUntilPermitted(access, onSignal));
     }
 
-    /** The loop of {@link #thenAccess}: handles one fault, and then starts over. */
     private Plan faultUntilPermitted(Plan access, Function<String, Plan> onSignal) {
         return withState(m -> {
             if (ptePermits(m)) {
@@ -104,10 +82,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         });
     }
 
-    /**
-     * Some machines allocate the memory for a page's tags (its "tag storage") on demand. Until a fault has done so, the
-     * page's PTE is inaccessible.
-     */
+    /** With dynamic tag storage, a page's PTE is inaccessible until a fault has reserved the storage. */
     private static boolean lacksTagStorage(Pte.Present pte) {
         return pte.waits();
     }
@@ -144,17 +119,13 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return write ? writeToEmptyPte() : readOfEmptyPte();
     }
 
-    /**
-     * A read of empty anonymous memory maps the zero page. In an empty THP range, Linux could map the huge zero page
-     * instead. The model has no huge zero page, so the plan records this known difference (a "model limit").
-     */
+    /** A read maps the zero page. In an empty THP range, Linux could map the huge zero page, which the model lacks. */
     private Plan readOfEmptyPte() {
         return sequence(
                 when(m -> sizes.hasPmdSize() && isInEmptyPmd(m), recordModelLimit(PlanLimit.HUGE_ZERO_PAGE)),
                 runOp(new ZeroPage.Fault(mm, va)));
     }
 
-    /** Whether the PMD-sized range around the address lies in one VMA and has no PTEs. */
     private boolean isInEmptyPmd(Machine m) {
         Va first = FolioSizes.alignDown(va, sizes.largestOrder());
         int pmdPages = 1 << sizes.largestOrder();
@@ -171,10 +142,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return true;
     }
 
-    /**
-     * A write to empty anonymous memory allocates a THP, a large folio or a small page, in that order of preference. A
-     * size is passed over if it is disabled or does not fit here.
-     */
+    /** Allocates a THP, a large folio or a small page: the first that is enabled and fits. */
     private Plan writeToEmptyPte() {
         Plan small = Allocation.withFreePage(page -> new Fault(mm, va, /* write= */ true, page), afterFailedAllocation);
         Plan large = faultInLargeFolio(small);
@@ -182,7 +150,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return prefer(thp, large, small);
     }
 
-    /** Maps a new THP with a PMD. If the test makes its allocation fail, the smaller sizes are tried. */
+    /** If the test makes the allocation fail, the smaller sizes are tried. */
     private Plan faultInThp(Plan large, Plan small) {
         if (!sizes.hasPmdSize()) {
             return CANNOT_RUN;
@@ -194,7 +162,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return orInjectedFailure(allocate, sequence(failToAllocate, trySmallerSizes));
     }
 
-    /** Maps the largest new folio that fits with PTEs. If the test makes its allocation fail, a small page is tried. */
+    /** If the test makes the allocation fail, a small page is tried. */
     private Plan faultInLargeFolio(Plan small) {
         return sizes.largestOrderThatCanRun(order -> {
             Va start = FolioSizes.alignDown(va, order);
@@ -204,11 +172,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         });
     }
 
-    /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
     private Plan copyOnWrite(Machine m) {
         Va pmdStart = m.mm(mm).leafOf(va);
         if (pmdStart != null) {
-            // Make the whole PMD writable if possible. Otherwise split it, and the next fault handles the PTE.
             return firstThatCanRun(
                     runOp(new Pmd.Reuse(mm, pmdStart)), runOp(new Pmd.Split(mm, pmdStart, /* freeze= */ false)));
         }
@@ -222,7 +188,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     // ---- shmem
 
-    /** A fault on the shmem file. A read usually maps the resident neighbours too ({@code do_fault_around}). */
+    /** A read of shmem usually maps the resident neighbours too ({@code do_fault_around}). */
     private Plan faultOnShmem(Offset offset, Vma vma) {
         Plan mapPage = mapShmemPage(offset);
         if (write) {
@@ -234,7 +200,6 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return withState(before -> sequence(mapPage, usually(mapNeighbours), dirtyNewPtesOfDirtyFolios(before)));
     }
 
-    /** Maps the page from the page cache, after it has been allocated or swapped in if necessary. */
     private Plan mapShmemPage(Offset offset) {
         Op map = new Shmem.Fault(mm, va, write);
         Plan allocate = Allocation.withFreePage(page -> new Shmem.Add(offset, page), afterFailedAllocation);
@@ -245,7 +210,6 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return firstThatCanRun(ifResident, ifHole, ifInSwap);
     }
 
-    /** The addresses that fault-around covers. They lie in the same aligned window and the same VMA as the fault. */
     private List<Va> faultAroundAddresses(Machine m, Offset offset, Vma vma) {
         List<Va> addresses = new ArrayList<>();
         for (Va address : m.mm(mm).vmas().keys()) {
@@ -260,19 +224,14 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     }
 
     /**
-     * The model has a {@link Vma} for each page. Two pages count as one VMA if their attributes are equal, and their
-     * file offsets are as far apart as their addresses.
+     * The model has a {@link Vma} for each page, so this compares their attributes and the distance of their offsets.
      */
     private boolean isInSameVma(Machine m, Vma vmaOfFault, Va address) {
         int distance = address.index() - va.index();
         return m.mm(mm).vmas().at(address).equals(vmaOfFault.plus(distance));
     }
 
-    /**
-     * In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway.
-     *
-     * @param before the state before the fault, which tells which PTEs are new
-     */
+    /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
     private Plan dirtyNewPtesOfDirtyFolios(Machine before) {
         return withState(after -> {
             List<Va> addresses = newCleanPtes(mm, before, after).stream()
@@ -288,7 +247,6 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return m.folio(m.mm(mm).presentAt(address).page()).dirty();
     }
 
-    /** The addresses at which a fault has installed a clean, writable PTE. */
     static List<Va> newCleanPtes(MmId mm, Machine before, Machine after) {
         List<Va> addresses = new ArrayList<>();
         for (Va address : after.mm(mm).ptes().keys()) {
@@ -301,17 +259,13 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return addresses;
     }
 
-    /** Marks the PTEs at these addresses dirty. */
     static Plan dirtyPtes(MmId mm, List<Va> addresses) {
         return forEachIn(addresses, address -> runOpIfPossible(new DirtyPte(mm, address)));
     }
 
     // ---- the second entry point
 
-    /**
-     * An unshare fault ({@code FAULT_FLAG_UNSHARE}): makes a shared page exclusive ({@code PG_anon_exclusive}) without
-     * making it writable. The page is reused if possible, or else copied. If neither applies, nothing happens.
-     */
+    /** {@code FAULT_FLAG_UNSHARE}: makes a page exclusive, by reuse or copy, without making it writable. */
     Plan unshare() {
         return firstThatCanRun(runOp(new Unshare.Reuse(mm, va)), unshareByCopying(), DO_NOTHING);
     }
@@ -327,7 +281,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return sequence(noteDifferenceFromLinux, copy, ifPossible(mapUnsharedCopy()));
     }
 
-    /** Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so for 7.3 both are explored. */
+    /** Linux 6.12 maps the copy with a dirty PTE. 7.3 does so only since 7.3.9, so it explores both. */
     private Plan mapUnsharedCopy() {
         Plan dirtyPte = dirtyPtes(mm, List.of(va));
         return sequence(runOp(new Cow.Map(mm)), onLinux612Or73(dirtyPte, either(dirtyPte, DO_NOTHING)));

@@ -24,19 +24,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Objects;
 import java.util.function.Function;
 
-/**
- * Builds the {@link Plan}s of the calls that a litmus test makes on its one shmem file. A plan says which operations of
- * the specification (the model) a call runs, and which values it reports.
- *
- * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model.
- */
+/** Builds the {@link Plan}s of the calls on a litmus test's one shmem file. */
 final class FilePlans {
     private FilePlans() {}
 
-    /**
-     * Runs a plan for each of {@code len} pages of the file, from the call's offset on. Stops at the end of the file.
-     */
     private static Plan forEachOffset(Call call, int len, Function<Offset, Plan> plan) {
         return forEach(
                 m -> m.bounds().offsetIds().stream()
@@ -46,7 +37,7 @@ final class FilePlans {
                 plan);
     }
 
-    /** Punches a hole of {@code len} pages. With the argument {@code granule}, the hole would start within a page. */
+    /** With the argument {@code granule}, the hole would start within a page. */
     static Plan punch(Call call, int len) {
         return call.has(Arg.GRANULE)
                 ? unsupported("holes in part of a page")
@@ -65,14 +56,13 @@ final class FilePlans {
     static Plan fallocate(Call call) {
         return forEachOffset(call, call.len(), offset -> {
             Plan allocate = Allocation.withFreePage(page -> new Shmem.Add(offset, page), endCallWith("ENOMEM"));
-            // Linux leaves the new page dirty, but the model adds a clean page. Record that known difference.
+            // Linux leaves the new page dirty, but the model adds a clean page.
             Plan fillHole = sequence(allocate, recordModelLimit(PlanLimit.FALLOCATED_PAGE));
-            // fillHole can run only if the page is still not resident after the swap-in.
             return sequence(swapIn(offset), ifPossible(fillHole));
         });
     }
 
-    /** read(2) of one page. Reports that the read has succeeded without a signal, and the data. A hole reads as 0. */
+    /** read(2) of one page. A hole reads as 0. */
     static Plan read(Call call) {
         return forEachOffset(
                 call,
@@ -87,10 +77,7 @@ final class FilePlans {
         });
     }
 
-    /**
-     * Brings a page of the file back from swap, and sets no PTE. The model can swap a shmem page in only as part of a
-     * page fault. So this borrows the swap-in of a read fault, in any process that has a readable VMA for the page.
-     */
+    /** The model swaps shmem in only in a fault, so this borrows one from any readable VMA, and sets no PTE. */
     private static Plan swapIn(Offset offset) {
         return repeatWhile(m -> m.file().swapped(offset) != null, withState(m -> faultThroughAnyVma(m, offset)));
     }

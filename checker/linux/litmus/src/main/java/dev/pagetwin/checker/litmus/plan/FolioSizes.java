@@ -11,14 +11,12 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * The sizes of anonymous folios that are enabled.
+ * The enabled sizes of anonymous folios: {@code largestOrder} or 0, and with {@code hasSmallerOrders} all from 2 up to
+ * it.
  *
- * @param largestOrder the largest order, or 0
- * @param hasSmallerOrders whether the orders from 2 up to it are enabled too
  * @param hasPmdSize whether a PMD maps a folio of the largest order
  */
 public record FolioSizes(int largestOrder, boolean hasSmallerOrders, boolean hasPmdSize) {
-    /** No large folios. */
     public static final FolioSizes SMALL = new FolioSizes(0, /* hasSmallerOrders= */ false, /* hasPmdSize= */ false);
 
     /** Linux has no anonymous folios of order 1. */
@@ -31,9 +29,6 @@ public record FolioSizes(int largestOrder, boolean hasSmallerOrders, boolean has
         return new FolioSizes(requested < MIN_LARGE_ORDER ? 0 : requested, call.has(Arg.SMALLER), isPmdOrder);
     }
 
-    /**
-     * Builds a plan for each enabled order below the PMD order, and runs the plan of the largest order that can run.
-     */
     Plan largestOrderThatCanRun(IntFunction<Plan> plan) {
         List<Plan> plans = new ArrayList<>();
         if (largestOrder > 0 && !hasPmdSize) {

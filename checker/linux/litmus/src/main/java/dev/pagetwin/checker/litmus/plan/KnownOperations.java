@@ -6,12 +6,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The names of the specification's operations that {@code pagetwin linux} knows how to translate for a real kernel. The
- * specification may have newer operations. A counterexample with such a step gives SKIP on a kernel, and the tests of
- * the translation tables report the operation as skipped.
- *
- * <p>The names are listed by hand, and not derived from those tables, so that a lost table entry fails a test instead
- * of giving SKIP.
+ * The operations that {@code pagetwin linux} can translate for a real kernel. A newer one gives SKIP. They are listed
+ * by hand, so that a lost entry of a translation table fails a test instead of giving SKIP.
  */
 public record KnownOperations(Set<String> names) {
     public static final KnownOperations LISTED = new KnownOperations(Set.of("""
@@ -33,7 +29,7 @@ public record KnownOperations(Set<String> names) {
             zero-page.remap zero-page.skip
             """.split("\\s+")));
 
-    /** Whether the operation is missing from the list. A bulk call needs no translation, and so is never missing. */
+    /** A bulk call needs no translation, and so is never missing. */
     public boolean isUnknown(OpKind kind) {
         return !names.contains(kind.name()) && !Ops.BULK_KINDS.contains(kind);
     }
@@ -45,7 +41,6 @@ public record KnownOperations(Set<String> names) {
         return new KnownOperations(Set.copyOf(others));
     }
 
-    /** The reason of a SKIP. */
     public static String whySkipped(OpKind kind) {
         return "pagetwin linux does not know the operation " + kind.name()
                 + "; checker/linux/docs/extend.md says how to add it to KnownOperations";

@@ -17,20 +17,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Builds the {@link Plan}s of kernel samepage merging (KSM): one scan of ksmd over a range, and the unmerging of a
- * range. A plan says which operations of the specification (the model) a call of a litmus test runs.
- *
- * <p>The combinators come from {@link Plans}. {@code usually} and {@code usuallyIf} give Linux's normal choice, where a
- * kernel would also be free to choose otherwise. {@code m} is always the state of the model.
- */
+/** Builds the {@link Plan}s of one scan of ksmd, and of unmerging a range. */
 final class KsmPlans {
     private KsmPlans() {}
 
-    /**
-     * One KSM scan: write-protects the pages that have equal data, and merges them. ksmd notices a duplicate when it
-     * comes to the second of the equal pages, so it keeps the second page and merges the others into it.
-     */
+    /** ksmd notices a duplicate at the second of the equal pages, so it keeps that and merges the others into it. */
     static Plan merge(PageRange range) {
         return sequence(
                 range.forEachFolio(KsmPlans::giveUpIfLarge),
@@ -38,7 +29,6 @@ final class KsmPlans {
                 range.forEachPage(va -> mergeIntoSecondEqualPage(range, va)));
     }
 
-    /** Ends the call as unsupported if the folio is large. The test's case is then skipped. */
     private static Plan giveUpIfLarge(Pfn folio) {
         return usuallyIf(m -> m.pagesOf(folio).size() > 1, unsupported("KSM on large folios"));
     }
@@ -55,10 +45,6 @@ final class KsmPlans {
         });
     }
 
-    /**
-     * The untagged pages of the range that have the same data as the page at {@code va}, including that page. Empty if
-     * that page is tagged.
-     */
     private static List<Pfn> equalPages(Machine m, PageRange range, Va va) {
         Page ownPage = m.mappedContent(range.mm(), va);
         List<Pfn> equal = new ArrayList<>();

@@ -28,24 +28,11 @@ import dev.pagetwin.spec.state.Pfn;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
-/**
- * Builds the {@link Plan}s that migrate or split one folio. A plan says which operations of the specification (the
- * model) a call of a litmus test runs. A migration or split isolates the folio, replaces its PTEs with migration
- * entries, moves or splits it, restores the PTEs, and unlocks it.
- *
- * <p>The combinators come from {@link Plans}. {@code prefer} and {@code usually} give Linux's normal choice, where a
- * kernel would also be free to choose otherwise. {@code m} is always the state of the model. {@code busy} is false in
- * all operations here: no other task holds a temporary reference to the folio.
- */
+/** Builds the {@link Plan}s that migrate or split one folio. */
 final class MigrationPlans {
     private MigrationPlans() {}
 
-    /**
-     * Migrates a folio to a NUMA node. A folio that Linux has queued for a deferred split is usually split first, and
-     * its pages then move one by one.
-     *
-     * @param ifNotMigrated runs if the whole folio was to move, but has stayed where it was
-     */
+    /** A folio that is queued for a deferred split is usually split first, and its pages then move one by one. */
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifNotMigrated) {
         return withState(m -> {
             Plan whole = migrate(folio, node, ifNotMigrated);
@@ -56,7 +43,6 @@ final class MigrationPlans {
         });
     }
 
-    /** Migrates a whole folio to a NUMA node. {@code ifNotMigrated} runs if it cannot be isolated, or does not move. */
     private static Plan migrate(Pfn folio, int node, Plan ifNotMigrated) {
         return firstThatCanRun(
                 sequence(
@@ -72,25 +58,19 @@ final class MigrationPlans {
         Plan migration = sequence(
                 runOp(new Migrate.Isolate(page)),
                 moveIsolated(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
-                // Take the old page out of use. If that is not possible, end the migration and return EBUSY.
                 firstThatCanRun(
                         runOp(new SoftOffline(page)), sequence(runOp(new Migrate.Finish(page)), endCallWith("EBUSY"))));
-        // Split a large folio first. The split may free a page of zeroes, which then needs no migration. If the
-        // migration cannot begin, the call returns EBUSY.
+        // Splitting a large folio may free a page of zeroes, which then needs no migration.
         return sequence(
                 ifPossible(split(page, /* order= */ 0)),
                 when(m -> !m.free(page), firstThatCanRun(migration, endCallWith("EBUSY"))));
     }
 
-    /**
-     * Migrates an isolated folio out of tag storage. Tag storage is RAM that is reserved for tags. Some machines lend
-     * its unused blocks to ordinary pages, and must move these pages away to get a block back.
-     */
+    /** Migrates an isolated folio out of tag storage. */
     static Plan evacuate(Pfn folio) {
         return sequence(moveIsolated(folio, MigrationPlans::canGetTagsAtOnce), runOp(new Migrate.Finish(folio)));
     }
 
-    /** Whether a frame can have tags, and no part of the block that would hold them is lent out. */
     private static boolean canGetTagsAtOnce(Machine m, Pfn page) {
         if (!m.taggable(page)) {
             return false;
@@ -99,11 +79,6 @@ final class MigrationPlans {
         return m.empty(blockForTags);
     }
 
-    /**
-     * The steps between isolation and the end of a migration: unmap, copy, move or undo, and remap.
-     *
-     * @param isAllowedDestination selects the frames to which the folio may move
-     */
     private static Plan moveIsolated(Pfn folio, BiPredicate<Machine, Pfn> isAllowedDestination) {
         return withState(m -> {
             Rmap rmap = Rmap.of(m, folio);
@@ -118,9 +93,8 @@ final class MigrationPlans {
     }
 
     /**
-     * Splits the folio that contains {@code page} into folios of the given order. After a split to order 0, the zero
-     * page replaces each anonymous page that is zero-filled, untagged and not mlocked. The plan cannot run if the folio
-     * is free, pinned, or no larger than that order.
+     * After a split to order 0, the zero page replaces each anonymous page that is zero-filled, untagged and not
+     * mlocked. Cannot run if the folio is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
         return withState(m -> {
@@ -129,7 +103,7 @@ final class MigrationPlans {
             }
             Rmap rmap = Rmap.of(m, page);
             Plan isolate = runOp(new Migrate.Isolate(rmap.head()));
-            // Linux loses tags when it splits a partly tagged folio. The model does not, so record that.
+            // Linux loses tags when it splits a partly tagged folio. The model does not.
             Plan noteDifferenceFromLinux =
                     isPartlyTagged(m, rmap.head()) ? recordModelLimit(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DO_NOTHING;
             Plan splitFolio = runOpIfPossible(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false));
@@ -152,18 +126,14 @@ final class MigrationPlans {
                 .anyMatch(page -> m.page(page).tagged() != m.page(head).tagged());
     }
 
-    /** Turns each PMD mapping of a folio into PTEs. */
     static Plan splitPmds(Rmap rmap) {
         return rmap.walk((mm, va) -> runOpIfPossible(new Pmd.Split(mm, va, /* freeze= */ false)));
     }
 
-    /** Replaces the folio's mappings with migration entries, one by one. */
     private static Plan unmap(Rmap rmap) {
-        // At the first address where that is possible, unmap a whole PMD, or else one PTE.
         Plan unmapNext = rmap.atFirstPossibleAddress(
                 (mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
-        // On a pinned private page, the operation runs, but fails with EBUSY and leaves the PTE in place. Repeating it
-        // would never end. So the loop stops at such a folio, which then gets one attempt after the loop.
+        // On a pinned private page, the operation fails with EBUSY and would repeat for ever, so it gets one attempt.
         Predicate<Machine> isPinned =
                 m -> m.pinsOfFolio(rmap.head()) != 0 && !m.file().holds(rmap.head());
         Plan unmapAllUnlessPinned = repeat(when(isPinned, CANNOT_RUN, /* otherwise= */ unmapNext));
@@ -171,11 +141,9 @@ final class MigrationPlans {
         return sequence(unmapAllUnlessPinned, tryOnceIfStillMapped);
     }
 
-    /** Replaces all migration entries of the folio with mappings again. */
     private static Plan remap(Rmap rmap) {
         return repeatWhile(
                 rmap::hasMigrationEntries,
-                // At the first address where that is possible, remap a whole PMD, or else one PTE.
                 rmap.atFirstPossibleAddress(
                         (mm, va) -> firstThatCanRun(runOp(new Pmd.Remap(mm, va)), runOp(new Migrate.Remap(mm, va)))));
     }

@@ -23,25 +23,10 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 
-/**
- * Builds the {@link Plan} of mremap(2), which says which operations of the specification (the model) this call of a
- * litmus test runs. On a real kernel, a program called the executor makes the test's calls. It repeats an mremap that
- * has failed because the test injected an allocation failure. The plan does the same.
- *
- * <p>In the specification, an mremap begins with the operation {@code Mremap}, which records the range. Further
- * operations, such as {@code MovePte}, then each handle the next PTE or batch of that range, and are rejected once none
- * is left.
- *
- * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model.
- */
+/** Builds the {@link Plan} of mremap(2). As the executor does, it repeats a call that an injected failure has ended. */
 final class MremapPlans {
     private MremapPlans() {}
 
-    /**
-     * mremap: unmaps the destination, and moves the PTEs. After an injected failure the PTEs are moved back, and the
-     * call is made again.
-     */
     static Plan mremap(Call call, PageRange range) {
         MmId mm = range.mm();
         boolean staysInPlace = call.get(Arg.TO) == call.va();
@@ -62,7 +47,6 @@ final class MremapPlans {
         });
     }
 
-    /** The steps of an mremap whose first operation, {@code begin}, is accepted in the state {@code m}. */
     private static Plan moveRange(Machine m, Call call, PageRange range, Op begin) {
         MmId mm = range.mm();
         Plan afterSuccess = call.has(Arg.DONTUNMAP)
@@ -78,7 +62,7 @@ final class MremapPlans {
         return sequence(runOp(begin), zapTailIfShrinkingInPlace, zapDestinationAndTailIfMoving, movePtes);
     }
 
-    /** Fails to move the next PTE. The model then exchanges source and destination, so further moves undo the call. */
+    /** After a failed move, the model exchanges source and destination, so further moves undo the call. */
     private static Plan failAndMoveBack(MmId mm) {
         Plan moveBack = VmaPlans.oneByOneOrInBatches(repeat(moveNextPte(mm)), repeat(moveNextBatchOrPte(mm)));
         return sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), moveBack);
@@ -92,10 +76,7 @@ final class MremapPlans {
         return firstThatCanRun(runOp(new Batch.Move(mm)), moveNextPte(mm));
     }
 
-    /**
-     * Repeats {@code moveNext} until no PTE is left, and then runs {@code afterSuccess}. In each round, a test may
-     * inject {@code failure} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new page table.
-     */
+    /** Each round may inject {@code failure}: {@code move_page_tables} can fail wherever it needs a new page table. */
     private static Plan repeatUnlessFailing(Plan moveNext, Plan afterSuccess, Plan failure) {
         // withState() delays the recursive call until this round has run.
         Plan laterRounds = withState(_ -> repeatUnlessFailing(moveNext, afterSuccess, failure));
@@ -105,12 +86,10 @@ final class MremapPlans {
     }
 
     /**
-     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model's mremap always unmaps the source, so the
-     * plan maps it anew. That works only for a private anonymous VMA that is not locked, and has no advice such as
-     * {@code MADV_DONTFORK}.
+     * {@code MREMAP_DONTUNMAP}. The model's mremap always unmaps the source, so this maps it anew. That works only for
+     * a private anonymous VMA that is not locked, and has no advice such as {@code MADV_DONTFORK}.
      */
     private static Plan keepSourceMapped(PageRange range, Vma vma) {
-        // This constructor makes a private anonymous VMA with no other attributes.
         boolean canBeMappedAnew = vma.equals(new Vma(vma.prot(), vma.mte()));
         return canBeMappedAnew
                 ? runOp(new Mmap(range.mm(), range.va(), range.len(), vma.prot(), vma.mte()))
@@ -118,9 +97,8 @@ final class MremapPlans {
     }
 
     /**
-     * An mremap whose source and destination overlap. Linux refuses that, so the executor moves the pages to a
-     * temporary address, and from there to the destination. The plan puts the temporary range as high as possible. It
-     * moves the pages up by a multiple of the largest folio size, so that large folios stay aligned.
+     * Linux refuses an overlapping mremap, so the executor moves the pages through a temporary address. Here that is as
+     * high as possible, at a multiple of the largest folio size, so that large folios stay aligned.
      */
     private static Plan mremapInTwoMoves(Machine m, Call call) {
         int folioPages = 1 << m.bounds().order();

@@ -29,21 +29,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Maps an operation of the specification to the call of a litmus test that performs it. A call is a system call or a
- * memory access. For example, the operation {@code Munmap} maps to the call {@code munmap}.
- *
- * <p>This is the reverse of {@link CallPlans}, which turns a call into operations. A unit test checks the round trip:
- * running the call on the model performs the original operation with the same arguments, unless that would change
- * nothing.
- */
+/** Maps an operation to the call that performs it: the reverse of {@link CallPlans}. */
 public final class OpCalls {
     private OpCalls() {}
 
-    /**
-     * Returns the call that performs an operation, or that begins with it. Returns null for the kernel's internal
-     * steps, and for some operations that do begin a call, such as {@code Mremap}.
-     */
+    /** Null for the kernel's internal steps, and for some operations that do begin a call, such as {@code Mremap}. */
     public static @Nullable Call of(Op op) {
         return switch (op) {
             case Load o -> callOn(CallType.LOAD, o.mm(), o.va(), /* len= */ 1);
@@ -87,12 +77,11 @@ public final class OpCalls {
         };
     }
 
-    /** A call that takes no range. The address and the length are only placeholders. */
+    /** For a call without a range: the address and the length are only placeholders. */
     private static Call callOfProcess(CallType type, MmId mm) {
         return callOn(type, mm, Va.of(0), /* len= */ 1);
     }
 
-    /** A call by the process {@code mm} on {@code len} pages from {@code va} on. */
     private static Call callOn(CallType type, MmId mm, Va va, int len) {
         return Call.of(type).with(Arg.MM, mm.index()).with(Arg.VA, va.index()).with(Arg.LEN, len);
     }

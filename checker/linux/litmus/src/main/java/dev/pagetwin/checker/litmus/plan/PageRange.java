@@ -24,26 +24,13 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
- * folio by folio, or in parts between holes, as the system calls do. A plan says which operations of the specification
- * (the model) a call of a litmus test runs.
- *
- * <p>{@code sequence}, {@code withState} and the other combinators come from {@link Plans}. {@code m} is always the
- * state of the model.
- *
- * @param va the first page
- * @param len the number of pages
- */
+/** Virtual pages of one process, and the {@link Plan}s that run over them as the system calls do. */
 record PageRange(MmId mm, Va va, int len) {
     static PageRange of(Call call) {
         return new PageRange(MmId.of(call.mm()), Va.of(call.va()), call.len());
     }
 
-    /**
-     * The range of the private VMA around a page. The model keeps a {@link Vma} for each page, and in a private VMA
-     * these are all equal. (In a shared VMA they differ in their file offsets.)
-     */
+    /** Only for a private VMA, whose pages all have equal {@link Vma}s. In a shared one, their file offsets differ. */
     static PageRange ofVma(Machine m, MmId mm, Va va) {
         IdMap<Va, Vma> vmas = m.mm(mm).vmas();
         int first = va.index();
@@ -58,7 +45,6 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     List<Va> pages() {
-        // Va.first(n) lists the addresses 0 to n - 1.
         return Va.first(va.index() + len).subList(va.index(), va.index() + len);
     }
 
@@ -66,15 +52,12 @@ record PageRange(MmId mm, Va va, int len) {
         return forEach(_ -> pages(), plan);
     }
 
-    /** Runs a plan for each folio that is mapped in this range. The plan gets the PFN of the head page. */
+    /** {@code plan} gets the PFN of each head page. */
     Plan forEachFolio(Function<Pfn, Plan> plan) {
         return forEach(m -> folios(m).stream().distinct().toList(), plan);
     }
 
-    /**
-     * Whether this range maps all pages of a folio, in order and within one VMA. Only then does madvise(2) handle the
-     * folio as one batch.
-     */
+    /** Only if the range maps a folio whole, in order and within one VMA, does madvise(2) handle it as one batch. */
     boolean mapsWholeFolio(Machine m, Pfn folio) {
         int size = m.pagesOf(folio).size();
         List<Va> possibleStarts = pages().subList(0, Math.max(0, len - size + 1));
@@ -94,7 +77,6 @@ record PageRange(MmId mm, Va va, int len) {
         return true;
     }
 
-    /** For each present PTE, the first PFN of its folio. A large folio appears once per PTE. */
     private List<Pfn> folios(Machine m) {
         List<Pfn> folios = new ArrayList<>();
         for (Va page : pages()) {
@@ -107,15 +89,14 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     /**
-     * Runs a plan on the mapped parts, as madvise(2) does. A hole is skipped, but makes the result ENOMEM.
-     *
-     * @param refuses selects the VMAs that refuse the advice. The call ends with EINVAL at the first of them
+     * As madvise(2): a hole is skipped, but makes the result ENOMEM. A VMA that {@code refuses} ends the call with
+     * EINVAL.
      */
     Plan adviseMappedParts(Predicate<Vma> refuses, Function<PageRange, Plan> plan) {
         return forEachPart(refuses, plan, report(Remark.Kind.RESULT, "ENOMEM"));
     }
 
-    /** Runs a plan on the pages before the first hole, as mprotect(2) does. A hole ends the call with ENOMEM. */
+    /** As mprotect(2): a hole ends the call with ENOMEM. */
     Plan forPagesBeforeFirstHole(Function<PageRange, Plan> plan) {
         return forEachPart(_ -> false, plan, endCallWith("ENOMEM"));
     }
@@ -130,22 +111,18 @@ record PageRange(MmId mm, Va va, int len) {
         return withState(m -> {
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             Vma vma = vmas.get(va);
-            // Count the pages in the first VMA. If it is shared, its file offset grows with each page: see Vma.plus.
+            // In a shared VMA, the file offset grows with each page.
             int size = 1;
             while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
                 size++;
             }
-            // Handle the first VMA, and then the rest of the range by recursion.
             return sequence(
                     vma == null ? DO_NOTHING : plan.apply(vma, new PageRange(mm, va, size)),
                     size == len ? DO_NOTHING : withoutFirstPages(size).forEachVma(plan));
         });
     }
 
-    /**
-     * Goes through the range part by part. A part is either a hole or a run of VMAs that do not refuse the call.
-     * {@code atHole} runs for a hole, and {@code plan} for the other parts. A refusing VMA ends the call with EINVAL.
-     */
+    /** A part is a hole, or a run of VMAs that do not refuse the call. */
     private Plan forEachPart(Predicate<Vma> refuses, Function<PageRange, Plan> plan, Plan atHole) {
         return withState(m -> {
             if (m.mmapLocked(mm)) {
@@ -158,10 +135,8 @@ record PageRange(MmId mm, Va va, int len) {
             Predicate<Va> isInFirstPart = startsWithHole ? isHole : acceptsCall;
             int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
-                // The very first page is in a VMA that refuses the call.
                 return endCallWith("EINVAL");
             }
-            // Handle the first part, and then the rest of the range by recursion.
             return sequence(
                     startsWithHole ? atHole : plan.apply(new PageRange(mm, va, size)),
                     size == len ? DO_NOTHING : withoutFirstPages(size).forEachPart(refuses, plan, atHole));

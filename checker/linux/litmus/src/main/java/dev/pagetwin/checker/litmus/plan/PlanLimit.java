@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.litmus.plan;
 
 /**
- * Names a known difference between the model and Linux. When a run comes to a state in which the difference can show,
- * it records the limit and goes on. The facts that the limit affects are then reported as unknown. The resource
- * {@code limits.txt} explains each limit, and lists those facts.
+ * A known difference between the model and Linux. A run that meets one goes on, but reports the facts that it affects
+ * as unknown. The resource {@code limits.txt} explains each, and lists those facts.
  */
 public enum PlanLimit {
     UNMERGED_VMAS,

@@ -25,26 +25,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Builds the {@link Plan}s of the calls that fault pages in without accessing them: {@code MADV_POPULATE_READ} and
- * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock, mprotect and mremap, and
- * {@code MADV_SOFT_OFFLINE}.
- *
- * <p>{@code faults.thenAccess(access, onSignal)} takes page faults until the PTE permits the access, and then runs
- * {@code access}. If the access raises a signal instead, {@code onSignal} gets the signal's name and says what to do.
- * The other combinators come from {@link Plans}: {@code either}, for example, explores all its alternatives.
- * {@code m} is always the state of the model.
- *
- * @param range the pages that the call names
- * @param sizes the folio sizes that a fault may allocate
- */
+/** Builds the {@link Plan}s that fault pages in without accessing them. */
 record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
         return range.forPagesBeforeFirstHole(part -> part.forEachPage(va -> populatePage(va, write)));
     }
 
-    /** Faults in one page for {@link #populate}. A failed allocation or a signal becomes an error. */
     private Plan populatePage(Va va, boolean write) {
         FaultPlans faults =
                 new FaultPlans(range.mm(), va, write, sizes, /* afterFailedAllocation= */ endCallWith("ENOMEM"));
@@ -54,10 +41,8 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
     }
 
     /**
-     * {@code mm_populate}, if the call has {@code populate=yes}. A writable private VMA gets write faults, and any
-     * other VMA gets read faults.
-     *
-     * @param onFailure runs for a page that cannot be faulted in
+     * {@code mm_populate}, with {@code populate=yes}: write faults in a writable private VMA, and read faults in any
+     * other.
      */
     Plan populateIfAsked(Plan onFailure) {
         Plan populate = range.forEachPage(va -> mmPopulate(va, onFailure, /* afterFailedAllocation= */ DO_NOTHING));
@@ -73,7 +58,6 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         });
     }
 
-    /** Populates the pages that an mremap has added to a locked VMA. */
     Plan populateGrownPart() {
         int added = call.destination().len() - range.len();
         if (added <= 0) {
@@ -117,7 +101,6 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         });
     }
 
-    /** Whether the address is in a private, mlocked VMA. */
     private boolean isLockedPrivate(Machine m, Va va) {
         Vma vma = m.mm(range.mm()).vmas().get(va);
         return vma != null && vma.locked() && !vma.shared();
@@ -132,23 +115,20 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         // The zero page cannot be taken offline. The error depends on the release.
         Plan onSmallZeroPage =
                 onLinux612Or73(/* onLinux612= */ endCallWith("EIO"), /* onLinux73= */ endCallWith("ENOTRECOVERABLE"));
-        // The huge zero page gives EIO on both releases. The model cannot tell the huge zero page from the small zero
-        // page, so with THP either result is possible.
+        // The huge zero page gives EIO on both releases, but the model cannot tell it from the small one.
         Plan onZeroPage = sizes.hasPmdSize() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
         Plan offline = withState(m -> {
             Pfn mappedPage = m.mm(range.mm()).page(range.va());
             // After the read fault, an address without a page of its own maps the zero page.
             return mappedPage == null ? onZeroPage : MigrationPlans.softOffline(mappedPage);
         });
-        // If the page is cached but not mapped, the fault marks it as accessed. That may put the page on a per-CPU list
-        // of pages to activate. A page on that list cannot be migrated, so the call may return EBUSY.
+        // The fault may put a cached, unmapped page on a per-CPU activation list, where migration fails with EBUSY.
         return withState(m -> {
             Plan afterFaults = isCachedAndUnmapped(m) ? either(offline, endCallWith("EBUSY")) : offline;
             return faults(range.va(), /* write= */ false).thenAccess(afterFaults, _ -> endCallWith("EFAULT"));
         });
     }
 
-    /** Whether the page is in the page cache or the swap cache, and this process has no PTE that maps it. */
     private boolean isCachedAndUnmapped(Machine m) {
         Offset shmemOffset = m.offset(range.mm(), range.va()); // null for anonymous memory
         Pte.Swap swapEntry = m.mm(range.mm()).swap(range.va());
@@ -160,9 +140,7 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
     }
 
     /**
-     * Dirties the folio behind a clean PTE, as Linux does when it populates for writing ({@code FOLL_TOUCH}). The model
-     * has no operation that only dirties a folio, so the plan overwrites the page with its own data. If that write
-     * cannot run yet, the plan waits for another task.
+     * {@code FOLL_TOUCH}. The model has no operation that only dirties a folio, so this rewrites the page's own data.
      */
     private Plan touchForWrite(Va va) {
         return withState(m -> {
@@ -176,7 +154,6 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         });
     }
 
-    /** The page faults of one access. After a failed allocation the fault is taken again. */
     private FaultPlans faults(Va va, boolean write) {
         return new FaultPlans(range.mm(), va, write, sizes, /* afterFailedAllocation= */ DO_NOTHING);
     }

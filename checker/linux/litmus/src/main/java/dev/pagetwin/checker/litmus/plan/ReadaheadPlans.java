@@ -18,30 +18,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the {@link Plan} of swap readahead ({@code swapin_readahead}), which reads neighbouring pages along with the
- * page of a swap fault. A plan says which operations of the specification (the model) a call of a litmus test runs.
- *
- * <p>The model cannot predict which neighbours Linux reads. Linux sizes its window by earlier hits, and it allocates
- * slots in a different order than the model. So for each possible neighbour, the plan explores both reading it and
- * leaving it in swap.
- *
- * <p>{@code either}, {@code forEach} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model.
- *
- * @param va the address of the fault
+ * Builds the {@link Plan} of {@code swapin_readahead}. Linux sizes its window by earlier hits, and allocates slots in
+ * another order than the model, so the plan explores both reading and leaving each possible neighbour.
  */
 record ReadaheadPlans(MmId mm, Va va) {
     /** The default {@code vm.page-cluster} allows windows of 8 pages. */
     private static final int WINDOW = 8;
 
-    /**
-     * The most neighbours that the plan explores, since each doubles the number of outcomes. With more neighbours, the
-     * plan reads none, and records a {@link PlanLimit}: a known difference from Linux. The values that readahead could
-     * affect are then reported as unknown.
-     */
+    /** Each neighbour doubles the outcomes. With more, the plan reads none, and records a {@link PlanLimit}. */
     private static final int MAX_NEIGHBOURS = 3;
 
-    /** The readahead that follows once the faulting page has been read into the swap cache. */
     Plan afterRead() {
         return withStateAndKernel(this::readNeighbours);
     }
@@ -49,7 +35,7 @@ record ReadaheadPlans(MmId mm, Va va) {
     private Plan readNeighbours(Machine m, KernelChoices kernel) {
         boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
         // On a synchronous device, an anonymous fault bypasses the swap cache, unless readahead has put its page there.
-        // So readahead can then change later faults too, and a limit that makes more values unknown applies.
+        // So readahead can change later faults too, and a wider limit applies.
         boolean changesLaterFaults =
                 isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
         PlanLimit limit = changesLaterFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
@@ -59,7 +45,7 @@ record ReadaheadPlans(MmId mm, Va va) {
         if (hasNoReadahead || kernel.hasMetLimit(limit)) {
             return DO_NOTHING;
         }
-        // If Linux reads ahead by slot, any slot of the model may be a neighbour. Shmem always reads ahead by slot.
+        // By slot, as shmem always reads ahead, any slot of the model may be a neighbour.
         boolean isShmem = m.offset(mm, va) != null;
         List<SlotId> slots = switch (kernel.readahead()) {
             case NONE -> List.of();
@@ -74,7 +60,6 @@ record ReadaheadPlans(MmId mm, Va va) {
         if (neighbours.size() > MAX_NEIGHBOURS) {
             return recordModelLimit(limit);
         }
-        // For each neighbour, explore both leaving it in swap and reading it.
         return forEach(
                 _ -> neighbours,
                 slot -> either(
@@ -82,7 +67,6 @@ record ReadaheadPlans(MmId mm, Va va) {
                         Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page))));
     }
 
-    /** The swap slots of the PTEs that lie within a readahead window of the fault. */
     private List<SlotId> slotsNearby(Machine m) {
         List<SlotId> slots = new ArrayList<>();
         for (Va page : m.mm(mm).ptes().keys()) {
@@ -94,7 +78,6 @@ record ReadaheadPlans(MmId mm, Va va) {
         return slots;
     }
 
-    /** Whether a slot is in use, and its page is neither in the swap cache nor being read. */
     private static boolean isOnlyOnDevice(Machine m, SlotId slot) {
         return m.slot(slot).state() != SlotState.FREE
                 && m.cachedAt(slot) == null

@@ -34,31 +34,11 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/**
- * Builds the {@link Plan} that reclaims one folio, for {@code MADV_PAGEOUT} and for the reclaim of a cgroup. There are
- * three paths:
- *
- * <ul>
- *   <li>An anonymous folio is swapped out, whole or after a split.
- *   <li>A lazyfree folio, which is an anonymous folio after {@code MADV_FREE}, is discarded if it is still clean.
- *   <li>A shmem page is unmapped, and then dropped or swapped out.
- * </ul>
- *
- * <p>A plan says which operations of the specification (the model) Linux runs, and in what order. It <em>can run</em>
- * if its next operation is allowed, or only has to wait. The combinators come from {@link Plans}. {@code either}
- * explores all its alternatives. {@code prefer}, {@code usually} and their like give Linux's normal choice, where a
- * kernel would also be free to choose otherwise.
- *
- * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
- * temporary reference to the folio.
- */
+/** Builds the {@link Plan} that reclaims one folio, for {@code MADV_PAGEOUT} and for the reclaim of a cgroup. */
 public final class ReclaimPlans {
     private ReclaimPlans() {}
 
-    /**
-     * One pass of {@code shrink_folio_list} over a folio. A lazyfree folio that was written again stays in memory until
-     * the next pass.
-     */
+    /** One pass of {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next pass. */
     static Plan reclaim(Pfn folio) {
         return withState(m -> {
             if (m.free(folio)) {
@@ -68,7 +48,6 @@ public final class ReclaimPlans {
             if (m.file().holds(folio)) {
                 return swapOutShmem(folio, rmap);
             }
-            // The folio is anonymous, since it is not in the shmem file.
             Plan swapOut = swapOutWholeOrSplit(m, folio, rmap);
             return m.folio(folio).lazyFree() ? reclaimLazyFree(m, folio, rmap, swapOut) : swapOut;
         });
@@ -97,28 +76,21 @@ public final class ReclaimPlans {
         return withStateAndKernel((_, kernel) -> kernel.swapsLargeFolios() ? plan : otherwise);
     }
 
-    /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOutWhole(Pfn folio, int order, Rmap rmap) {
         Function<SlotId, Op> addToSlot = slot -> new Reclaim.AddToSwap(folio, slot);
         // On a machine with large folios, the virtual page number is a hint for the slot of a small folio.
         Plan addToSwap = withState(m -> Allocation.withFreeSlots(order, rmap.firstMappedPageIndex(m), addToSlot));
         return sequence(
-                // Isolate can run only if the folio has its slots already. Otherwise addToSwap allocates them, and
-                // isolates the folio too.
+                // Isolate can run only if the folio has its slots already. Otherwise addToSwap isolates it.
                 firstThatCanRun(runOp(new Reclaim.Isolate(folio)), addToSwap),
                 MigrationPlans.splitPmds(rmap),
                 // Linux copies a KSM page with several mappings when it comes back from swap, and the model does not.
-                // Record that, so that the results that it affects are reported as unknown.
                 when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, recordModelLimit(PlanLimit.KSM_PAGE_IN_SWAP)),
                 rmap.walkUntilLocked(ReclaimPlans::unmapToSwap),
                 writeAndFree(folio));
     }
 
-    /**
-     * Replaces one PTE with a swap entry. {@code Reclaim.Unmap} is told the results of two allocations: the one in
-     * {@code swap_duplicate}, and the one for saving tags. A test that injects failures makes each of them fail in
-     * turn.
-     */
+    /** Two allocations can fail: the one in {@code swap_duplicate}, and the one for saving tags. */
     private static Plan unmapToSwap(MmId mm, Va va) {
         Plan bothSucceed = runOpIfPossible(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK));
         Plan swapDuplicateFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
@@ -128,24 +100,20 @@ public final class ReclaimPlans {
 
     // ---- lazyfree folios
 
-    /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
+    /** A folio that was written again, or is pinned, stays. */
     private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
         boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
         boolean isPinned = m.pinsOfFolio(folio) > 0;
-        // If the data must be kept, a PMD mapping cannot be discarded whole. Linux splits it, and then tries its PTEs.
+        // If the data must be kept, Linux splits a PMD mapping, and then tries its PTEs.
         Plan splitPmds = isDirty || isPinned ? usually(MigrationPlans.splitPmds(rmap)) : DO_NOTHING;
-        // After the attempt to discard, the pass usually ends. A kernel may also go on to swap the folio out.
+        // The pass usually ends after the attempt to discard, but a kernel may go on to swap the folio out.
         Plan discard = sequence(splitPmds, discardPtes(rmap), usuallyNot(swapOut));
         // If the folio is clean but pinned, Linux 7.3 does nothing, and the folio stays lazyfree.
         return isPinned && !isDirty ? onLinux612Or73(discard, DO_NOTHING) : discard;
     }
 
-    /**
-     * Clears the PTEs of a lazyfree folio. At the first dirty PTE the walk ends, and the folio is kept. The clean PTEs
-     * that the walk has cleared by then stay cleared.
-     */
+    /** The walk ends at the first dirty PTE, and the folio is kept. The PTEs cleared by then stay cleared. */
     private static Plan discardPtes(Rmap rmap) {
-        // Visit each address that maps the folio, up to the first address at which Linux gives up.
         return rmap.walkUntil(
                 rmap::stopsDiscard, (mm, va) -> onLinux612Or73(discardAs612(mm, va), discardAs73(mm, va)));
     }
@@ -156,12 +124,9 @@ public final class ReclaimPlans {
     }
 
     /**
-     * Linux 7.3 discards the whole folio at once, if it is mapped whole here. Otherwise it clears a batch of
-     * consecutive PTEs together, or not at all. So if the PTEs at 0 and 1 are clean and the PTE at 2 is dirty, all
-     * three stay.
-     *
-     * <p>The model has no operation for such a batch. So in that example the plan skips 0 and 1, and tries to discard
-     * 2. That fails, and ends the folio's lazyfree state, so that no PTE of it can be discarded any more.
+     * Linux 7.3 discards a wholly mapped folio at once, and otherwise a batch of consecutive PTEs together or not at
+     * all. The model has no such batch, so the plan tries the batch's first dirty PTE. That fails and ends the lazyfree
+     * state, so that no PTE can be discarded any more.
      */
     private static Plan discardAs73(MmId mm, Va va) {
         Plan partOfFolio = withState(m -> discardOnePte(mm, firstDirtyInBatchOrStart(m, mm, va)));
@@ -176,7 +141,6 @@ public final class ReclaimPlans {
         return runOp(new Batch.Discard(mm, va, /* busy= */ false));
     }
 
-    /** The address of the first dirty PTE in the batch that begins at {@code start}, or {@code start} if none is. */
     private static Va firstDirtyInBatchOrStart(Machine m, MmId mm, Va start) {
         Pte.Present first = m.mm(mm).present(start);
         PageRange vma = PageRange.ofVma(m, mm, start);
@@ -195,10 +159,6 @@ public final class ReclaimPlans {
         return start;
     }
 
-    /**
-     * Whether a PTE, which lies {@code distance} pages after {@code first}, maps the corresponding page of the same
-     * folio with the same protection.
-     */
     private static boolean continuesBatch(Machine m, Pte.Present first, Pte.Present pte, int distance) {
         return pte.page().equals(first.page().plus(distance))
                 && pte.prot() == first.prot()
@@ -207,10 +167,7 @@ public final class ReclaimPlans {
 
     // ---- shmem pages
 
-    /**
-     * Unmaps a shmem page. If nobody ever wrote to the page, it is then dropped. Otherwise it moves to the swap cache
-     * and is written out. If neither is possible, it is put back on the LRU list.
-     */
+    /** A page that nobody ever wrote is dropped, and any other is written out, or else put back on the LRU list. */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
         return sequence(
                 runOp(new Pageout.Isolate(folio)),
@@ -231,15 +188,11 @@ public final class ReclaimPlans {
 
     // ---- the write to swap, for anonymous folios and shmem
 
-    /**
-     * Writes a folio to swap and frees it. After asynchronous I/O it stays in the swap cache until reclaim comes to it
-     * again.
-     */
+    /** After asynchronous I/O, a folio stays in the swap cache until reclaim comes to it again. */
     private static Plan writeAndFree(Pfn folio) {
         Plan saveTagsAndStartWrite = orInjectedFailure(
                 runOpIfPossible(new Reclaim.Writeback(folio, Op.Alloc.OK)), withState(m -> failToSaveTags(m, folio)));
-        // An asynchronous write unlocks the folio, and Drop cannot run until reclaim has isolated it again. Normally
-        // that takes a later pass. But a folio of zeros needs no I/O, so reclaim can go on with it at once.
+        // An asynchronous write unlocks the folio, so Drop needs a later pass. But a folio of zeros needs no I/O.
         Plan isolateAgainIfNoIo = usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio)));
         Plan endWrite = sequence(runOp(new Reclaim.EndWriteback(folio)), isolateAgainIfNoIo);
         Plan freeFolio = runOp(new Reclaim.Drop(folio, /* busy= */ false));
@@ -247,7 +200,7 @@ public final class ReclaimPlans {
         return sequence(saveTagsAndStartWrite, ifPossible(endWrite), prefer(freeFolio, putBack));
     }
 
-    /** A write to swap that fails to save the tags. Saving them takes one allocation for each tagged page. */
+    /** Saving the tags takes one allocation for each tagged page. */
     private static Plan failToSaveTags(Machine m, Pfn folio) {
         long taggedPages =
                 m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();
@@ -257,7 +210,7 @@ public final class ReclaimPlans {
                 .toArray(Plan[]::new));
     }
 
-    /** Whether all data of a folio is zero. Linux swaps such a folio without I/O, whatever its tags. */
+    /** Linux swaps a folio whose data is all zero without I/O, whatever its tags. */
     public static boolean isZeroFilled(Machine m, Pfn folio) {
         return m.pagesOf(folio).stream().allMatch(page -> m.page(page).data() == 0);
     }

@@ -18,25 +18,16 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
 /**
- * The reverse mapping of one folio: finds the PTEs and migration entries of its pages, as {@code rmap_walk} does, and
- * builds {@link Plan}s that visit them. The record holds only a range of PFNs, so it still covers the same pages
- * after the folio has been split.
- *
- * <p>A plan says which operations of the specification Linux runs, and in what order. If a plan has alternatives, a
- * test explores each of them. {@link Plans} has the combinators. {@code m} is always the state of the model.
- *
- * @param head the folio's first PFN
- * @param pages the number of its pages
+ * Finds a folio's PTEs and migration entries as {@code rmap_walk} does, and builds {@link Plan}s that visit them. It
+ * holds only a range of PFNs, so it still covers the same pages after a split.
  */
 record Rmap(Pfn head, int pages) {
-    /** A virtual page of a process. */
     record Address(MmId mm, Va va) {}
 
     static Rmap of(Machine m, Pfn page) {
         return new Rmap(m.head(page), m.pagesOf(page).size());
     }
 
-    /** Every address at which a page of the folio is mapped, or has a migration entry. */
     List<Address> addresses(Machine m) {
         List<Address> addresses = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
@@ -70,9 +61,8 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Runs one of two plans, depending on whether the kernel considers the folio shared. Linux 7.3 goes by
-     * {@link #isShared}. Linux 6.12 only estimates: the folio seems shared if it has more mappings than pages, or if
-     * its first page has several mappings.
+     * Linux 7.3 goes by {@link #isShared}. Linux 6.12 only estimates: by more mappings than pages, or several of the
+     * first.
      */
     Plan chooseBySharing(Plan shared, Plan exclusive) {
         return withState(m -> {
@@ -86,17 +76,14 @@ record Rmap(Pfn head, int pages) {
         });
     }
 
-    /** Whether some pages of the folio are mapped and others are not. */
     boolean isPartlyMapped(Machine m) {
         return m.mappingsOfFolio(head) > 0 && m.pagesOf(head).stream().anyMatch(page -> m.mappings(page) == 0);
     }
 
     /**
-     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split.
-     *
-     * <p>A fully mapped folio can have that mark too. Migration unmaps the old folio PTE by PTE, which sets the mark,
-     * and the new folio inherits it. The model does not record migrations. But in a test, only migration brings a folio
-     * to NUMA node 1. So a folio on node 1 that is mapped by PTEs counts as marked.
+     * Linux queues a folio that is marked as partly mapped. Migration sets that mark as it unmaps PTE by PTE, and the
+     * new folio inherits it. The model records no migrations, but only they bring a folio to node 1, so a PTE-mapped
+     * folio there counts as marked.
      */
     boolean isQueuedForSplit(Machine m) {
         boolean wasMigratedPteByPte = Allocation.nodeOf(m, head) != 0
@@ -114,10 +101,7 @@ record Rmap(Pfn head, int pages) {
         return vma != null && vma.locked();
     }
 
-    /**
-     * Whether reclaim gives up at this address while it discards a lazyfree ({@code MADV_FREE}) folio. Reclaim gives up
-     * if the data is still needed, because it is dirty, mlocked or pinned, or if the address has no present PTE.
-     */
+    /** Reclaim stops discarding a lazyfree folio that is dirty, mlocked or pinned, or at a PTE that is not present. */
     boolean stopsDiscard(Machine m, Address address) {
         Pte.Present pte = m.mm(address.mm()).present(address.va());
         return pte == null
@@ -135,7 +119,6 @@ record Rmap(Pfn head, int pages) {
         return addresses(m).stream().anyMatch(address -> m.mm(address.mm()).migration(address.va()) != null);
     }
 
-    /** Runs a plan once at each address. */
     Plan walk(BiFunction<MmId, Va, Plan> plan) {
         return withState(m -> visit(addresses(m), plan));
     }
@@ -146,8 +129,8 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * As {@link #walk}, but stops after the first address for which {@code endsWalk} holds. The order of the walk then
-     * matters, so the plan explores every order that {@link RmapWalkOrders} allows.
+     * Stops after the first address for which {@code endsWalk} holds, so it explores every order of
+     * {@link RmapWalkOrders}.
      */
     Plan walkUntil(BiPredicate<Machine, Address> endsWalk, BiFunction<MmId, Va, Plan> plan) {
         return withState(m -> {
@@ -160,13 +143,11 @@ record Rmap(Pfn head, int pages) {
             List<Plan> walks = orders.possibleWalks().stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk. If a
-            // system call visits several folios that have the same VMAs, the key gives them all the same order.
+            // The key gives the same order to all folios of one system call that have the same VMAs.
             return hiddenChoice(orders.key(), walks);
         });
     }
 
-    /** Runs a plan at each of the addresses that still maps the folio when its turn comes. */
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
                 _ -> addresses,
@@ -175,10 +156,7 @@ record Rmap(Pfn head, int pages) {
                         : DO_NOTHING));
     }
 
-    /**
-     * Runs a plan at the first address where the current state allows that. The addresses are looked up anew each time.
-     * So a caller that repeats this also finds the mappings that fork or mremap has added meanwhile.
-     */
+    /** Looks the addresses up anew, so that a repetition finds mappings that fork or mremap has added meanwhile. */
     Plan atFirstPossibleAddress(BiFunction<MmId, Va, Plan> plan) {
         return withState(m -> firstThatCanRun(addresses(m).stream()
                 .map(address -> plan.apply(address.mm(), address.va()))

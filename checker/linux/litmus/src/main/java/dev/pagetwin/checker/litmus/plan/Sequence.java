@@ -5,20 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The plan behind {@link Plans#sequence}: it runs {@code current}, and then the remaining parts.
- *
- * <p>This is a record so that two ways through a plan that arrive at the same part are equal, and a search can merge
+ * The plan of {@link Plans#sequence}. A record, so that two ways to the same part are equal, and a search can merge
  * them. The array is never changed, and is compared by identity.
- *
- * @param current what is left of the part that is running
- * @param parts all parts of the sequence
- * @param nextPart the index of the part that follows {@code current}
  */
 record Sequence(Plan current, Plan[] parts, int nextPart) implements Plan {
-    /**
-     * Goes through the parts until each branch of the plan has come to an operation, is waiting, or has ended. A part
-     * that completes without an operation may still have made remarks, which are carried over to the next part.
-     */
+    /** The remarks of a part that completes without an operation are carried over to the next part. */
     @Override
     public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
         List<PlanMove> moves = new ArrayList<>();

@@ -28,23 +28,9 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 
-/**
- * Builds the {@link Plan} for the end of {@code do_swap_page}. The anonymous page is in memory by now, and two things
- * remain: to set the PTE, and perhaps to free the swap slot. {@link SwapInPlans} has the earlier stages.
- *
- * <p>A plan says which operations of the specification Linux runs, and in what order ({@link Plans}). {@code
- * prefer(a, b)} says that both are correct, and that Linux normally does {@code a} if it can. {@code either(a, b)} says
- * that tests must try both. A {@link Machine} is the state of the model.
- *
- * @param write whether the access is a write
- * @param afterFailedAllocation what runs if the fault cannot allocate a page
- */
+/** Builds the {@link Plan} for the end of {@code do_swap_page}: sets the PTE, and perhaps frees the swap slot. */
 record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation) {
-    /**
-     * Maps the page or its whole folio.
-     *
-     * @param afterLookup the state just after the fault has looked the slot up in the swap cache
-     */
+    /** @param afterLookup the state just after the fault has looked the slot up in the swap cache */
     Plan mapPageOrFolio(Machine afterLookup) {
         SwappingIn fault = afterLookup.call(mm, SwappingIn.class);
         boolean wasInSwapCache = fault.page() != null;
@@ -75,13 +61,11 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
 
     // ---- setting the PTE
 
-    /** Frees the slot, and then maps the page, writable if possible. */
     private Plan freeSlotThenSetPte() {
         Plan mapWritable = runOp(new WritableSwapIn(mm, /* large= */ false));
         return sequence(runOp(new SwapInFree.Slot(mm)), prefer(mapWritable, runOp(new SwapInFree.SetPte(mm))));
     }
 
-    /** Maps the whole folio or only the faulting page, writable if possible. The slot is dealt with later. */
     private Plan setPteOnly(boolean wasInSwapCache) {
         Plan mapPage = prefer(runOp(new WritableSwapIn(mm, /* large= */ false)), runOp(new SwapIn.Map(mm)));
         Plan mapFolio = prefer(runOp(new WritableSwapIn(mm, /* large= */ true)), runOp(new LargeSwapIn.Map(mm)));
@@ -90,8 +74,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /**
-     * Whether a trial of mapping the whole large folio ends with an error. That can happen if the swap entries around
-     * the fault no longer match the folio. A rejected operation, such as for a small folio, does not count as an error.
+     * Mapping the whole folio fails if the swap entries around the fault no longer match it. A rejection is no failure.
      */
     private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);
@@ -104,12 +87,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
 
     // ---- freeing the slot afterwards
 
-    /**
-     * Frees the slot of the page that was just mapped, if {@code should_try_to_free_swap} would.
-     *
-     * @param beforeMap a state from earlier in this fault, before the PTE was set. Only a write fault needs it
-     * @param m the current state
-     */
+    /** Follows {@code should_try_to_free_swap}. Only a write fault needs {@code beforeMap}. */
     private Plan freeSlotIfLinuxWould(Machine beforeMap, Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || !isAllowed(new FreeSwap(pte.page()), m)) {
@@ -123,22 +101,21 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
             return usually(freeSlot);
         }
         Plan ordinaryCase = keepOrFreeSlotInOrdinaryCase(beforeMap, m, rmap);
-        // This VMA is not locked, but another VMA that maps the folio may be. Linux then frees the slot if the folio
-        // has PG_mlocked. A folio that was read from swap may lack that flag, so both results are tried.
+        // If another VMA is locked, Linux frees the slot if the folio has PG_mlocked, which it may lack after a
+        // swap-in.
         return rmap.isMlocked(m) ? either(freeSlot, ordinaryCase) : ordinaryCase;
     }
 
-    /** What happens to the slot if nothing is mlocked, and swap is not full. */
     private Plan keepOrFreeSlotInOrdinaryCase(Machine beforeMap, Machine m, Rmap rmap) {
         Plan freeSlot = runOp(new FreeSwap(rmap.head()));
         Plan freeSlotOnlyOnLinux73 = onLinux612Or73(DO_NOTHING, freeSlot);
         if (write && !rmap.isShared(m)) {
-            // A write by the only mapper frees the slot. But Linux 6.12 looks at the folio's reference count, and so
-            // keeps the slot if other PTEs already mapped the large folio.
+            // A write by the only mapper frees the slot. But Linux 6.12 goes by the reference count, and so keeps it if
+            // other PTEs already mapped the large folio.
             boolean hadOtherPtes = beforeMap.mappingsOfFolio(rmap.head()) > 0;
             return hadOtherPtes ? freeSlotOnlyOnLinux73 : usually(freeSlot);
         }
-        // Otherwise the slot is usually kept. But Linux 7.3 frees every slot on a synchronous device, such as zram.
+        // The slot is usually kept, but Linux 7.3 frees every slot on a synchronous device, such as zram.
         return SwapInPlans.isSynchronousDevice(m) ? freeSlotOnlyOnLinux73 : usuallyNot(freeSlot);
     }
 
@@ -149,11 +126,8 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     // ---- where Linux 6.12 and 7.3 differ, for a page that is not exclusive (PG_anon_exclusive is clear)
 
     /**
-     * Makes the copy that Linux 7.3 may make after a write fault in a locked VMA.
-     *
-     * <p>Linux 7.3 handles a write to a non-exclusive page in two steps: it maps the page read-only, and then takes a
-     * COW fault. If the VMA is locked and the folio has been mapped before, the first step may queue the folio to be
-     * mlocked. The queue holds a reference to the folio, which forces the COW fault to copy the page.
+     * Linux 7.3 maps a non-exclusive page read-only, and then takes a COW fault. In a locked VMA, the first step may
+     * queue a folio that was mapped before to be mlocked, and the queue's reference forces a copy.
      */
     private Plan copyIfQueuedForMlock(Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
@@ -168,10 +142,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
         return onLinux612Or73(DO_NOTHING, either(DO_NOTHING, cowFault));
     }
 
-    /**
-     * If only this process uses the page, Linux 6.12 may make it exclusive during the fault itself. The model does not.
-     * This records that difference, so that the results that it affects are reported as unknown.
-     */
+    /** If only this process uses the page, Linux 6.12 may make it exclusive during the fault. The model does not. */
     private Plan recordIfExclusiveFlagIsUnknown() {
         return when(
                 this::isSoleMapperButNotExclusive,

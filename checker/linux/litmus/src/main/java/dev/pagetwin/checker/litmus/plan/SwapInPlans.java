@@ -29,24 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 
-/**
- * Builds the {@link Plan} of a fault on a page in swap. The fault has three stages:
- *
- * <ol>
- *   <li>Look the slot up in the swap cache.
- *   <li>If the page is not there, read it: alone or as part of a large folio, and through the swap cache or bypassing
- *       it.
- *   <li>Map the page, and perhaps free its slot. For an anonymous page, {@link SwapInMapPlans} does that.
- * </ol>
- *
- * <p>A plan says which operations of the specification Linux runs, and in what order ({@link Plans}). {@code
- * prefer(a, b)} says that both are correct, and that Linux normally does {@code a} if it can. {@code either(a, b)} says
- * that tests must try both. {@code m} is always the state of the model.
- *
- * @param write whether the access is a write
- * @param sizes the folio sizes that the read may allocate
- * @param afterFailedAllocation what runs if the fault cannot allocate a page
- */
+/** Builds the {@link Plan} of a fault on a page in swap. {@link SwapInMapPlans} maps an anonymous page. */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFailedAllocation) {
     /** Each folio that is read both whole and page by page doubles the number of outcomes, so there is a limit. */
     private static final int MAX_FOLIOS_READ_BOTH_WAYS = 3;
@@ -68,15 +51,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
                 readUnlessCachedThen(this::readPageThroughCache, runOp(new Shmem.SwapIn(mm))));
     }
 
-    /**
-     * Reads the page unless the lookup has found it, and then runs {@code finish}. If the allocation fails, or another
-     * task has read or freed the slot first, {@code finish} is left out.
-     */
+    /** {@code finish} is left out if the allocation fails, or another task has read or freed the slot first. */
     private Plan readUnlessCachedThen(Function<SlotId, Plan> read, Plan finish) {
         Op readWithoutFrame = new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false); // fails with ENOMEM
         Plan failedAllocation = sequence(runOp(readWithoutFrame), afterFailedAllocation);
         return withState(m -> {
-            // The state of this process's fault in progress.
             SwappingIn fault = m.call(mm, SwappingIn.class);
             boolean foundInSwapCache = fault.page() != null;
             if (foundInSwapCache) {
@@ -86,7 +65,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
                 return WAIT; // another task is reading this slot
             }
             Plan readAndFinish = sequence(read.apply(fault.slot()), finish);
-            // Retry can run only if another task has read or freed the slot meanwhile. Otherwise read the page.
+            // Retry can run only if another task has read or freed the slot meanwhile.
             return firstThatCanRun(runOp(new SwapIn.Retry(mm)), orInjectedFailure(readAndFinish, failedAllocation));
         });
     }
@@ -94,11 +73,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
     // ---- the reads
 
     /**
-     * Reads a large folio if possible, and otherwise a single page.
-     *
-     * <p>There is one hard case. Say that pages 0 to 3 were swapped out one by one. If Linux happened to give them the
-     * slots 8 to 11, it reads them back as one large folio. With the slots 8, 10, 9 and 11 it reads a single page. The
-     * model does not know which slots Linux gave them, so it tries both reads where it can.
+     * Linux reads pages that were swapped out singly as one large folio if they happen to have consecutive slots. The
+     * model does not know Linux's slots, so it tries both reads where it can.
      */
     private Plan readFolioOrPage(SlotId slot) {
         return withState(m -> {
@@ -111,7 +87,6 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
             if (canTryBothReads(m, slot)) {
                 return either(folioRead, pageRead);
             }
-            // Make just one read, and report the results that depend on this choice as unknown.
             return sequence(recordModelLimit(PlanLimit.ORDER_OF_SLOTS), prefer(folioRead, pageRead));
         });
     }
@@ -121,7 +96,6 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         return sequence(readPage(slot, /* bypass= */ false), new ReadaheadPlans(mm, va).afterRead());
     }
 
-    /** Reads one page. With {@code bypass}, the page does not enter the swap cache. */
     private Plan readPage(SlotId slot, boolean bypass) {
         return Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new SwapIn.Read(mm, page, bypass));
     }
@@ -136,15 +110,14 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
 
     // ---- when a large folio can be read
 
-    /** The order of the smallest large folio that the test has enabled, or 0 if it has enabled none. */
+    /** Returns 0 if the test has enabled no large folios. */
     private int smallestEnabledOrder() {
         return sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
     }
 
     /**
-     * Whether Linux could read a large folio here, although the pages were swapped out singly. For that, the aligned
-     * range around the fault must lie in one VMA. Each of its pages must have been swapped out singly, and must have
-     * left the swap cache. Checking the smallest folio is enough, because each larger one contains it.
+     * The aligned range must lie in one VMA, and its pages must have been swapped out singly and have left the swap
+     * cache. Checking the smallest folio is enough, because each larger one contains it.
      */
     private boolean couldReadSmallPagesAsFolio(Machine m) {
         int order = smallestEnabledOrder();
@@ -164,14 +137,12 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
                         && Objects.equals(vma, m.mm(mm).vmas().get(page)));
     }
 
-    /** Whether the model can read a large folio here as well as a single page, without getting too many outcomes. */
     private boolean canTryBothReads(Machine m, SlotId slot) {
         int order = smallestEnabledOrder();
         boolean hasOneLargeFolioSize = order == sizes.largestOrder();
         return hasOneLargeFolioSize && hasFewPagesSwappedSingly(m, order) && modelSlotsFormFolio(m, slot, order);
     }
 
-    /** Whether the process's pages that were swapped out singly fit into {@link #MAX_FOLIOS_READ_BOTH_WAYS} folios. */
     private boolean hasFewPagesSwappedSingly(Machine m, int order) {
         // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
         int pagesSwappedSingly = m.mm(mm)
@@ -180,13 +151,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         return pagesSwappedSingly <= MAX_FOLIOS_READ_BOTH_WAYS * (1 << order);
     }
 
-    /** Whether the slots that the model has given the pages around the fault are consecutive and aligned. */
     private boolean modelSlotsFormFolio(Machine m, SlotId slot, int order) {
         int folioPages = 1 << order;
         return hasConsecutiveEntries(m, order) && slot.index() % folioPages == va.index() % folioPages;
     }
 
-    /** Whether a page was swapped out as a small folio, and is not in the swap cache. */
     private boolean isUncachedSmallPage(Machine m, Va page) {
         return m.mm(mm).ptes().get(page) instanceof Pte.Swap entry
                 && Allocation.isSlotForSmallFolios(m, entry.slot())

@@ -26,13 +26,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Builds the {@link Plan} of swapoff(2), which brings every page back from the swap device.
- *
- * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if its next
- * operation is allowed, or only has to wait. {@link Plans} has the combinators. {@code m} is always the state of the
- * model.
- */
+/** Builds the {@link Plan} of swapoff(2). */
 final class SwapoffPlans {
     private SwapoffPlans() {}
 
@@ -45,14 +39,9 @@ final class SwapoffPlans {
                 runOp(new Swapon()));
     }
 
-    /**
-     * The next step of {@code try_to_unuse}. The method lists the candidate steps in Linux's order: shmem, then each
-     * process, then what is left in the swap cache. The first step that can run is taken. For a swap entry, that step
-     * maps the page again ({@code Unuse}), or else reads the page from swap so that a later step can map it.
-     */
+    /** The next step of {@code try_to_unuse}, in Linux's order: shmem, each process, and the rest of the swap cache. */
     private static Plan unuseNext(Machine m) {
         List<Plan> steps = new ArrayList<>();
-        // The pages of the model's one shmem file.
         for (Offset offset : m.file().entries().keys()) {
             SlotId slot = m.file().swapped(offset);
             if (slot != null) {
@@ -71,7 +60,7 @@ final class SwapoffPlans {
         return firstThatCanRun(steps.toArray(Plan[]::new));
     }
 
-    /** Reads a slot into the swap cache, if it is not there. A failed allocation ends swapoff with ENOMEM. */
+    /** A failed allocation ends swapoff with ENOMEM. */
     private static Plan readIntoSwapCache(SlotId slot) {
         Plan read = orInjectedFailure(
                 Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page)),

@@ -4,13 +4,8 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.function.Predicate;
 
-/**
- * The simplest {@link KernelChoices}: each call follows Linux's usual policy, and no allocation fails.
- *
- * @param isLinux73 whether the policy is that of Linux 7.3, and not that of 6.12
- */
+/** Follows Linux's usual policy, that of 7.3 or 6.12, and fails no allocation. */
 public record UsualChoices(Predicate<Op> kernelHasOperation, boolean isLinux73) implements KernelChoices {
-    /** The operations and the policy of a release. */
     public static UsualChoices of(LinuxRelease release) {
         return new UsualChoices(release::supports, release == LinuxRelease.LINUX_7_3);
     }

@@ -45,20 +45,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/**
- * Builds the {@link Plan}s of the calls that change VMAs and processes: mmap, munmap, mprotect, fork and exit.
- *
- * <p>A plan says which operations of the specification Linux runs, and in what order. A long call begins with one
- * operation, such as {@code Munmap}, which records the range. Further operations, such as {@code Zap}, then each handle
- * the next PTE or batch of PTEs in that range. Once no PTE is left, they are rejected.
- *
- * <p>{@link Plans} has the combinators. A plan <em>can run</em> if its next operation is allowed, or only has to wait.
- * {@code repeat} loops for as long as its argument can run. {@code m} is always the state of the model.
- */
+/** Builds the {@link Plan}s of mmap, munmap, mprotect, fork and exit. */
 final class VmaPlans {
     private VmaPlans() {}
 
-    /** The protection that the call's argument {@code prot} asks for. */
     static Prot requestedProt(Call call) {
         return Prot.valueOf(call.valueText(Arg.PROT).toUpperCase(Locale.ROOT));
     }
@@ -74,13 +64,11 @@ final class VmaPlans {
         return sequence(munmap(range), runOp(map));
     }
 
-    /** munmap: for each mapped part of the range, removes its VMAs and zaps its PTEs. Holes are skipped. */
     static Plan munmap(PageRange range) {
         return range.forEachMappedPart(
                 part -> sequence(runOp(new Munmap(part.mm(), part.va(), part.len())), zapRemainingPtes(part.mm())));
     }
 
-    /** Unmaps the whole address space of a process. */
     static Plan munmapAll(MmId mm) {
         return withState(m -> munmap(new PageRange(mm, Va.of(0), m.bounds().vas())));
     }
@@ -91,19 +79,18 @@ final class VmaPlans {
                 runOp(new Madvise(range.mm(), range.va(), range.len(), Advice.DONTNEED)), zapRemainingPtes(range.mm()));
     }
 
-    /** exit: ends the process and zaps its PTEs. The model's last process cannot exit, so it only unmaps everything. */
+    /** The model's last process cannot exit, so it only unmaps everything. */
     static Plan exit(MmId mm) {
         return firstThatCanRun(sequence(runOp(new Exit(mm)), zapRemainingPtes(mm)), munmapAll(mm));
     }
 
-    /** Zaps the PTEs that the current call has still to remove, in batches where possible. */
     static Plan zapRemainingPtes(MmId mm) {
         return repeat(firstThatCanRun(runOp(new Batch.Zap(mm)), runOp(new Zap(mm))));
     }
 
     // ---- mprotect
 
-    /** mprotect on a mapped range. Linux takes one VMA at a time. */
+    /** Linux takes one VMA at a time. */
     static Plan mprotect(PageRange range, Prot prot, boolean mte) {
         return range.forEachVma((vma, part) -> mprotectInOneVma(vma, part, prot, mte));
     }
@@ -124,9 +111,7 @@ final class VmaPlans {
     }
 
     /**
-     * Say that a folio of 16 pages had {@code PROT_MTE} on pages 0 to 7, and has now got it on pages 8 to 15. All its
-     * PTEs match, so the model may fold them into a contpte block. Linux 7.3 does not. This records that difference, so
-     * that the PTEs' contiguous bit is reported as unknown.
+     * Once all of a folio has {@code PROT_MTE}, the model may fold its PTEs into a contpte block. Linux 7.3 does not.
      */
     private static Plan recordIfContiguousBitIsUnknown(PageRange newlyTagged) {
         return when(
@@ -134,10 +119,6 @@ final class VmaPlans {
                 onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.FOLD_AFTER_TAGGING)));
     }
 
-    /**
-     * Whether the first page of the range and the page before it belong to one folio, and have the same protection and
-     * tagging.
-     */
     private static boolean startsInMiddleOfFolio(Machine m, PageRange range) {
         Pte.Present first = m.mm(range.mm()).present(range.va());
         if (first == null || range.va().index() == 0) {
@@ -150,10 +131,7 @@ final class VmaPlans {
                 && first.tagged() == before.tagged();
     }
 
-    /**
-     * Selects one of two loops over the PTEs, for mprotect or mremap. Linux 6.12 handles the PTEs of a large folio one
-     * by one. Linux 7.3 handles them in batches.
-     */
+    /** For mprotect and mremap: Linux 6.12 handles a large folio's PTEs one by one, and 7.3 in batches. */
     static Plan oneByOneOrInBatches(Plan oneByOne, Plan inBatches) {
         // Without any large folio the releases do not differ.
         return when(m -> m.folios().any(Folio::large), onLinux612Or73(oneByOne, inBatches), oneByOne);
@@ -161,10 +139,7 @@ final class VmaPlans {
 
     // ---- fork
 
-    /**
-     * fork: copies the PTEs one by one or in batches. A test may make an allocation fail. The child is then torn down,
-     * and the fork is tried again.
-     */
+    /** After an injected failure, the child is torn down, and the fork is tried again. */
     static Plan fork(MmId mm, MmId child) {
         Plan copy = copyNextPte(mm, child);
         Plan copyOrSkip = withStateAndKernel((m, kernel) -> copyOrSkipNextPte(m, kernel, mm, copy));
@@ -173,10 +148,7 @@ final class VmaPlans {
         return repeatWhile(m -> !m.alive(child), sequence(runOp(new Fork(mm, child)), copyAll));
     }
 
-    /**
-     * Gives the child its next PTEs. Copying a batch of PTEs, or else one PTE, makes both processes share the pages. If
-     * neither is possible, the child gets its own copy of the page.
-     */
+    /** Shares a batch of PTEs, or else one PTE, or else gives the child its own copy of the page. */
     private static Plan copyNextPte(MmId mm, MmId child) {
         Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
         Plan copyOnePte = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
@@ -186,12 +158,8 @@ final class VmaPlans {
     }
 
     /**
-     * Decides whether fork copies the next PTE, or skips it. Linux skips a VMA that has never had a real page, because
-     * that VMA has no {@code anon_vma}.
-     *
-     * <p>The hard case is a VMA that now maps only the zero page. If it was only ever read, Linux skips it. If it was
-     * written, zapped and then read, Linux copies it. The model cannot tell these two apart. So both are tried, unless
-     * the test has never allocated any page.
+     * Linux skips a VMA that never had a real page, and so has no {@code anon_vma}. For one that now maps only the zero
+     * page, the model cannot tell, so it tries both, unless the test has never allocated a page.
      */
     private static Plan copyOrSkipNextPte(Machine m, KernelChoices kernel, MmId mm, Plan copy) {
         Op skipZeroPage = new ZeroPage.Skip(mm);
@@ -210,7 +178,7 @@ final class VmaPlans {
             return copy;
         }
         Plan skip = runOp(skipZeroPage);
-        // The choice is made once for each VMA, at its first PTE. The later PTEs follow that choice.
+        // The choice is made once for each VMA, at its first PTE.
         Va firstOfVma = populated.get(0);
         if (firstOfVma.equals(nextToCopy)) {
             boolean mayHaveAnonVma = kernel.hasAllocatedPages();

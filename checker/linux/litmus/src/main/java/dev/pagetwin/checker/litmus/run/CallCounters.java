@@ -22,14 +22,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Counts what one system call or memory access does on the model, as Linux would count it: page faults, copies for COW,
- * counters of {@code /proc/vmstat}, and changes of the sizes in {@code /proc/pid/smaps}. A litmus test (a short program
- * of such calls) can ask for these counters by name.
- *
- * <p>A counter is reported as unknown where the model cannot tell its value in Linux.
+ * Counts what one call does on the model as Linux would: faults, COW copies, {@code /proc/vmstat} and {@code smaps}. A
+ * counter is unknown where the model cannot tell Linux's value.
  */
 final class CallCounters {
-    // The names of the counters. A name with "vmstat." is a counter of /proc/vmstat.
     static final String PAGES_WRITTEN = "vmstat.pswpout";
     static final String ZERO_FILLED_PAGES_SWAPPED = "vmstat.swpout_zero";
     private static final String PAGES_READ = "vmstat.pswpin";
@@ -40,22 +36,16 @@ final class CallCounters {
     private static final Set<String> COUNTERS =
             Set.of(PAGES_WRITTEN, ZERO_FILLED_PAGES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
 
-    /** The calling process. */
     private final int mm;
 
-    /** The names of all values that the test asks this call to report. Only some of them are counters. */
     private final Set<String> askedNames;
 
-    /** The known differences between the model and Linux that have come up in this run so far. */
     private final ReachedLimits limits;
 
-    /** The value of each counter that the call has changed, by name. */
     private final Map<String, Integer> counters = new HashMap<>();
 
-    /** The counters whose value in Linux the model cannot tell for this call. */
     private final Set<String> unknownCounters = new HashSet<>();
 
-    /** Whether the call has taken a swap fault. */
     private boolean hasSwappedIn;
 
     CallCounters(int mm, Set<String> askedNames, ReachedLimits limits) {
@@ -64,7 +54,6 @@ final class CallCounters {
         this.limits = limits;
     }
 
-    /** Notes the state in which the call begins. */
     void begin(Machine m) {
         addSmapsSizes(m, /* sign= */ -1);
     }
@@ -77,10 +66,9 @@ final class CallCounters {
         unknownCounters.add(FAULTS);
     }
 
-    /** Counts an operation that has succeeded. */
     void count(Op op, Machine before, Machine after) {
         switch (op) {
-            // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
+            // If no swap entry is left, Writeback frees the slot and writes nothing.
             case Reclaim.Writeback write
             when after.slotOf(write.page()) != null -> {
                 String counter =
@@ -102,17 +90,13 @@ final class CallCounters {
             }
             case SwapIn.Lookup _ -> hasSwappedIn = true;
             case Storage.Map _ ->
-                // The access has faulted because its page had no memory for tags yet. The model cannot tell how many
-                // faults Linux takes for that.
+                // The model cannot tell how many faults Linux takes for a page without tag storage.
                 unknownCounters.add(FAULTS);
             default -> {}
         }
     }
 
-    /**
-     * Counts a read from swap. A zero-filled folio needs no I/O, and does not count. The folio is null if its
-     * allocation has failed.
-     */
+    /** A zero-filled folio needs no I/O. {@code folio} is null if its allocation has failed. */
     private void countRead(Machine m, @Nullable Pfn folio) {
         if (folio != null && !ReclaimPlans.isZeroFilled(m, folio)) {
             countFolio(PAGES_READ, m, folio);
@@ -123,11 +107,7 @@ final class CallCounters {
         counters.merge(counter, m.pagesOf(folio).size(), Integer::sum);
     }
 
-    /**
-     * Notes that the call has returned. If the run has come to a known difference from Linux by now, the counters
-     * become unknown. This is decided here and not in {@link #valueOf}, so that a difference in a later call does not
-     * affect this call.
-     */
+    /** Limits apply here and not in {@link #valueOf}, so that one met in a later call does not affect this call. */
     void end(Machine m) {
         addSmapsSizes(m, /* sign= */ 1);
         for (String name : askedNames) {
@@ -145,10 +125,7 @@ final class CallCounters {
         }
     }
 
-    /**
-     * Updates the counters for sizes of {@code /proc/pid/smaps} that the test asks for. Each size is subtracted at the
-     * call's start and added at its end, so its counter holds the change.
-     */
+    /** Each size is subtracted at the call's start and added at its end, so its counter holds the change. */
     private void addSmapsSizes(Machine m, int sign) {
         for (String name : askedNames) {
             SmapsSize size = SmapsSize.named(name);
@@ -158,17 +135,14 @@ final class CallCounters {
         }
     }
 
-    /** Whether the model has a counter of this name. */
     private static boolean isCounted(String name) {
         return COUNTERS.contains(name) || SmapsSize.named(name) != null;
     }
 
-    /** Whether the call has done anything that this counter counts. */
     boolean hasCounted(String counter) {
         return counters.containsKey(counter);
     }
 
-    /** The value of a counter, or {@link RunOutcome#UNKNOWN} if the model cannot tell it. */
     String valueOf(String name) {
         return isCounted(name) && !unknownCounters.contains(name)
                 ? counters.getOrDefault(name, 0).toString()

@@ -16,17 +16,8 @@ import java.util.Collections;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A system call or memory access that is being executed on the model, one operation at a time.
- *
- * <p>The call's {@link Plan} lists the operations of the specification that Linux runs for it, and this class holds
- * what is left of that plan. A {@link PlanMove} is one way to go on: it either runs an operation, or has no operation
- * and ends the call. The user of this class asks for the {@link #possibleMoves}, and makes one of them with {@link
- * #makeMove}, until the call has ended. The operations run on a {@link LiveRun}, which compares the implementation with
- * the specification.
- */
+/** A call that runs on the model, one {@link PlanMove} at a time, with what is left of its {@link Plan}. */
 public final class CallInProgress {
-    /** Tells the plan which release and policy of Linux to follow. */
     private final KernelChoices kernelChoices;
 
     private final List<Op> operations = new ArrayList<>();
@@ -38,27 +29,26 @@ public final class CallInProgress {
     }
 
     /**
-     * Begins a call outside a test, where no {@code setup} line has chosen the folio sizes. Its faults allocate folios
-     * of the largest order that {@code bounds} allows.
+     * Outside a test, where no {@code setup} line has chosen sizes, faults allocate the largest order of
+     * {@code bounds}.
      */
     public static CallInProgress forBounds(Bounds bounds, Call call, KernelChoices kernelChoices) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
         return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), kernelChoices);
     }
 
-    /** The moves that the call can make in a state. Empty if it must wait, or if its next operation is rejected. */
+    /** Empty if the call must wait, or if its next operation is rejected. */
     public List<PlanMove> possibleMoves(Machine m) {
         return remainingPlan.nextMoves(m, kernelChoices).stream()
                 .filter(move -> !move.isWaiting())
                 .toList();
     }
 
-    /** Makes one of the {@link #possibleMoves} in a run. */
     public void makeMove(PlanMove move, LiveRun run) {
         advancePlan(move);
         Op op = move.op();
         if (op == null) {
-            // The call ends. On a large machine the run does not compare states after each operation, so do that now.
+            // On a large machine the run does not compare states after each operation, so do that at a call's end.
             run.checkStateIfSkipped();
         } else {
             attemptMapWithoutTagStorage(op, run);
@@ -66,7 +56,6 @@ public final class CallInProgress {
         }
     }
 
-    /** Moves the plan past a move. Does not run the move's operation. */
     private void advancePlan(PlanMove move) {
         remainingPlan = move.remainingPlan();
         Op op = move.op();
@@ -76,9 +65,8 @@ public final class CallInProgress {
     }
 
     /**
-     * {@code Reserve} and {@code Evacuate} handle a fault on a tagged page that has no memory for its tags yet. A real
-     * fault first tries to map the page, and only then finds that memory missing. The plan leaves out this attempt,
-     * since the specification rejects it. We make it here, to catch an implementation that wrongly accepts it.
+     * A real fault first tries to map a page that lacks tag storage. The plan omits that, since the specification
+     * rejects it. We make the attempt, to catch an implementation that wrongly accepts it.
      */
     private static void attemptMapWithoutTagStorage(Op next, LiveRun run) {
         if (next instanceof Storage.Reserve reserve) {
@@ -89,10 +77,8 @@ public final class CallInProgress {
     }
 
     /**
-     * Runs the rest of the call without interruption, and always takes the first possible move.
-     *
-     * @return the last move, which is not made: it either ends the call, or needs a feature that the model lacks. Null
-     *     if the call does not get that far, because it has no possible move or the run is over
+     * Always takes the first possible move. Returns the last, unmade one, which ends the call or is unsupported. Null
+     * if the call has no possible move, or the run is over.
      */
     public @Nullable PlanMove finishIn(LiveRun run) {
         do {
@@ -126,7 +112,6 @@ public final class CallInProgress {
         return possibleMoves(m).stream().findFirst().orElse(null);
     }
 
-    /** The operations of the plan that have run so far. */
     public List<Op> operationsSoFar() {
         return Collections.unmodifiableList(operations);
     }

@@ -18,21 +18,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Runs one program of a litmus test again and again, and collects what the runs find. Each run takes a way through the
- * program that has not been tried yet, such as another interleaving. {@link CaseRunner} decides when to stop.
- *
- * <p>Each run boots a <em>design</em> (the implementation under test) beside the specification. The run fails if the
- * two diverge. Otherwise it has an <em>outcome</em>: the values that its calls have shown, such as results and tags.
- */
+/** Runs one case again and again, each time in a way that has not been tried, and collects the results. */
 final class CaseExploration {
-    /**
-     * The size of the largest machine whose whole state is compared with the specification after every step. A larger
-     * machine, as for a THP, is compared only after each call.
-     */
+    /** A larger machine, as for a THP, is compared with the specification only after each call. */
     private static final int MAX_SIZE_COMPARED_EACH_STEP = 1000;
 
-    /** The most steps (operations of the specification) in one run. A program with a longer run is not supported. */
+    /** A program with a longer run is not supported. */
     private static final int MAX_STEPS = 200_000;
 
     private final Litmus.Case testCase;
@@ -40,7 +31,6 @@ final class CaseExploration {
     private final Design design;
     private final Compare compare;
 
-    /** Remembers the choices of earlier runs, and steers each new run. */
     private final Decisions decisions = new Decisions();
 
     private final SetupEffects effects;
@@ -48,10 +38,8 @@ final class CaseExploration {
 
     private final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
 
-    /** The known differences from Linux that have made values unknown, each with the names of those values. */
     private final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
 
-    /** The first run with each kind of divergence, by a short description of that kind. */
     private final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
 
     private int failedRuns;
@@ -92,15 +80,11 @@ final class CaseExploration {
         LiveRun models = LiveRun.boot(bounds, design, compare)
                 .skippingInvariantsWhileEqual()
                 .limitedTo(MAX_STEPS);
-        // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
-        // comparison after each step off.
+        // No run is longer than MAX_STEPS, so this turns the comparison after each step off.
         return ModelSize.stateEntries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? models.compareEvery(MAX_STEPS) : models;
     }
 
-    /**
-     * Reads all pages back and frees everything, which reveals lost tags and leaks in the design. Throws if the run was
-     * cut off at {@link #MAX_STEPS}.
-     */
+    /** The cleanup reveals lost tags and leaks. Throws if the run was cut off at {@link #MAX_STEPS}. */
     private static void cleanUp(LiveRun models) throws UnsupportedByModel {
         Cleanup.appendTo(models);
         if (models.isOver() && !models.hasFailed()) {
@@ -120,9 +104,7 @@ final class CaseExploration {
         return !failures.isEmpty();
     }
 
-    /** What the runs so far have found. */
     CaseResult result() {
-        // The notes name the test's settings that have had no effect in any run.
         List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
         return new CaseResult(
                 /* skipReason= */ null,

@@ -11,21 +11,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of running one case of a litmus test on the model, from {@link CaseRunner#run}. A <em>case</em> is a short
- * program of system calls. It is run many times, once for each interleaving and each other choice.
+ * The result of all runs of one case on the model.
  *
- * <p>A run <em>fails</em> if the implementation under test diverges from the specification. Any other run has an
- * <em>outcome</em>: the named values that its calls have shown, such as results and tags.
- *
- * @param skipReason the call, argument or setting that the model or the implementation lacks; null if the case has run
- * @param outcomes for each outcome, the runs that had it
- * @param limits the known differences between the model and Linux that have affected an outcome. Each maps to the names
- *     of the values that it has made unknown
+ * @param skipReason what the model or the design lacks; null if the case has run
+ * @param limits the names of the facts that each limit has made unknown
  * @param failures for each kind of divergence, the first run that failed with it
- * @param failedRuns the number of runs that failed, of all kinds
- * @param injectedRuns the number of runs in which an allocation was made to fail
- * @param notes a sentence for each setting of the test that had no effect
- * @param incomplete a sentence that says which runs were left out because there were too many; null if all were made
+ * @param incomplete says which runs were left out as too many; null if all were made
  */
 public record CaseResult(
         @Nullable String skipReason,
@@ -41,10 +32,8 @@ public record CaseResult(
             ReleaseChoice.RELEASES.stream().map(ReleaseChoice::versionNumber).toList();
 
     /**
-     * A summary of the runs that have the same outcome.
-     *
-     * @param witness the shortest of these runs
-     * @param release the only release that has the outcome, such as {@code 6.12}; empty if both have it
+     * The runs of one outcome. {@code witness} is the shortest. {@code release} is the only one with it, or empty for
+     * both.
      */
     public record Runs(int count, SizedRun witness, String release) {
         Runs plus(Runs later) {

@@ -19,22 +19,14 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Executes one program of a litmus test once, and decides how its racing calls interleave. The program is a short list
- * of system calls and memory accesses. {@link CaseRunRecorder} collects the values that they show, such as results and
- * tags.
- *
- * <p>Each call advances by <em>moves</em>. A move either runs the call's next operation of the specification, or has no
- * operation and ends the call. Wherever several moves are possible, {@link Decisions} picks one. {@link CaseRunner}
- * repeats the program until all of these choices have been tried, or its budget is used up.
- */
+/** Executes one case once. Wherever several moves are possible, as in a race, {@link Decisions} picks one. */
 final class CaseRun {
     /** A thread that must still make the program's calls from {@code callIndex} up to, but not including, the end. */
     private static final class CallingThread {
         int callIndex;
         final int endIndex;
 
-        /** The call at {@code callIndex}, once it has run an operation. Null until then. */
+        /** The call at {@code callIndex}; null until it has run an operation. */
         @Nullable
         CallInProgress startedCall;
 
@@ -50,19 +42,14 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
-    /** The implementation and the specification, which take each operation together and are compared. */
     private final LiveRun models;
 
     private final Decisions decisions;
-    /** Answers the calls' questions about Linux's release and policy. */
     private final CaseKernelChoices kernelChoices;
-    /** The kernel settings that calls can change, such as the folio sizes. */
     private final GuestSettings settings;
-    /** The known differences between the model and Linux that this run has met. */
     private final ReachedLimits limits = new ReachedLimits();
 
     private final CaseRunRecorder recorder;
-    /** Whether swap readahead was ever one of several possible moves. See {@link #stopBranchingIfStateIsKnown}. */
     private boolean hadChoiceOfReadahead;
 
     CaseRun(Litmus.Case testCase, LiveRun models, Decisions decisions, SetupEffects effects, DataValues data) {
@@ -75,7 +62,7 @@ final class CaseRun {
         this.recorder = new CaseRunRecorder(testCase, models, effects, data, kernelChoices, settings, limits);
     }
 
-    /** Makes all calls, and returns what they have shown. Ignore the result if the implementation has failed. */
+    /** Ignore the result if the implementation has failed. */
     RunOutcome makeCalls() throws UnsupportedByModel {
         int next = 0;
         while (next < calls.size()) {
@@ -88,7 +75,6 @@ final class CaseRun {
         return recorder.outcome();
     }
 
-    /** Runs two threads until both are done. Outside a race, the second thread has no calls. */
     private void interleave(CallingThread first, CallingThread second) throws UnsupportedByModel {
         CallingThread running = first;
         boolean isFirstMove = true;
@@ -115,13 +101,12 @@ final class CaseRun {
         if (thread.isDone()) {
             return List.of();
         }
-        // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
+        // At most one allocation of the call with fail-nth=* fails in each run.
         int callWithFailNthStar = testCase.sweptFailureCall();
         kernelChoices.setInjectsFailure(thread.callIndex == callWithFailNthStar && !recorder.hasInjectedFailure());
         return callOf(thread).possibleMoves(models.machine());
     }
 
-    /** The call that the thread is in, or else a new {@link CallInProgress} for its next call. */
     private CallInProgress callOf(CallingThread thread) {
         CallInProgress started = thread.startedCall;
         return started != null
@@ -129,7 +114,6 @@ final class CaseRun {
                 : new CallInProgress(settings.plans().of(calls.get(thread.callIndex)), kernelChoices);
     }
 
-    /** Whether the thread is in the middle of a call, at a point where the other thread gets no turn. */
     private static boolean mustKeepRunning(CallingThread thread, List<PlanMove> moves) {
         if (thread.startedCall == null || moves.size() != 1) {
             return false;
@@ -137,11 +121,10 @@ final class CaseRun {
         PlanMove move = moves.get(0);
         Op op = move.op();
         if (op == null) {
-            // The call is about to return. The moment of that makes no difference, unless the call gets a signal.
+            // The moment at which a call returns makes no difference, unless it gets a signal.
             return move.remarks().stream().noneMatch(CaseRun::reportsSignal);
         }
-        // Linux holds mmap_lock while mmap unmaps the old range and maps the new one, and while mprotect goes from one
-        // VMA to the next. The model has separate operations for these parts, so we keep them together here.
+        // Linux holds mmap_lock across mmap's unmap and map, and across the VMAs of an mprotect.
         return op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect;
     }
 
@@ -149,13 +132,12 @@ final class CaseRun {
         return remark.kind() == Remark.Kind.SIGNAL && !remark.value().equals("none");
     }
 
-    /** Returns the number of the move to make. The running thread's own moves are numbered first, from 0. */
+    /** The running thread's own moves are numbered first, from 0. */
     private int chooseMove(List<PlanMove> ownMoves, List<PlanMove> otherMoves, boolean isFirstMove) {
         List<PlanMove> moves = new ArrayList<>(ownMoves);
         moves.addAll(otherMoves);
         hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
-        // Decisions counts preemptions, so that runs with few of them come first. A switch to the other thread is no
-        // preemption at the start, or if the running thread cannot go on.
+        // A switch is no preemption at the start, or if the running thread cannot go on.
         if (isFirstMove || ownMoves.isEmpty()) {
             return decisions.chooseWithoutPreemption(moves.size());
         }
@@ -176,7 +158,6 @@ final class CaseRun {
             recorder.afterOperation(thread.callIndex, op, before);
             thread.startedCall = call;
         } else {
-            // A move without an operation ends the call.
             call.makeMove(move, models);
             recorder.afterCall(thread.callIndex);
             thread.callIndex++;
@@ -185,9 +166,8 @@ final class CaseRun {
     }
 
     /**
-     * Stops queuing further runs from this run if an earlier run has reached the same state, since that run has covered
-     * all that can follow. This matters for swap readahead: most of its choices make no difference once the pages are
-     * back in memory. Without this check, the number of runs would be the product of the choices of all swap-ins.
+     * An earlier run that reached this state has covered all that can follow. Without this check, the runs would
+     * multiply by the readahead choices of all swap-ins, most of which make no lasting difference.
      */
     private void stopBranchingIfStateIsKnown(int nextCall) {
         if (hadChoiceOfReadahead && !models.isOver()) {
@@ -205,14 +185,11 @@ final class CaseRun {
         }
     }
 
-    /** The release whose policy the run has followed, such as {@code 6.12}. Empty if the run never had to choose. */
+    /** For example {@code 6.12}. Empty if the run never had to choose. */
     String release() {
         return kernelChoices.chosenReleaseNumber();
     }
 
-    /**
-     * The known differences from Linux that have made values unknown in this run, each with the names of those values.
-     */
     Map<ModelLimit, Set<String>> limits() {
         return limits.unknownFactsByLimit();
     }

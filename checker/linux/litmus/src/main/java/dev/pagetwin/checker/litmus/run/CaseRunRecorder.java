@@ -16,36 +16,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Watches one run of a litmus test (a short program of system calls), and records what its calls show. These named
- * values, such as the result of a call or a tag that it reads, are called <em>facts</em>.
- *
- * <p>{@link CaseRun} executes the calls. Each call consists of several operations of the specification, and {@code
- * CaseRun} notifies this class before and after each call and each operation.
- */
+/** Records the facts of one run, as {@link CaseRun} notifies it of each call and operation. */
 final class CaseRunRecorder {
     private final Litmus.Case testCase;
     private final List<Call> calls;
 
-    /** The implementation and the specification, which take each operation together. */
     private final LiveRun models;
 
-    /** Lets us warn of a setting that had no effect, such as an unused swap device. Shared by all runs of a program. */
+    /** Shared by all runs of a program. */
     private final SetupEffects setupEffects;
 
     private final CaseKernelChoices kernelChoices;
     private final GuestSettings settings;
 
-    /** The known differences between the model and Linux that have come up. They make some facts unknown. */
     private final ReachedLimits limits;
 
-    /** Notices such differences, and adds them to {@link #limits}. */
     private final LimitDetector limitDetector;
 
-    /** What each call has shown so far, by its index. */
     private final List<CallFacts> factsByCall = new ArrayList<>();
 
-    /** Tracks the PTEs that only the hardware has made dirty. */
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
 
     private boolean hasInjectedFailure;
@@ -77,7 +66,6 @@ final class CaseRunRecorder {
         countersOf(callIndex).begin(models.machine());
     }
 
-    /** Records the values and events that a call reports as it goes on, such as its result or a page fault. */
     void noteRemarks(int callIndex, PlanMove move) throws UnsupportedByModel {
         for (Remark remark : move.remarks()) {
             noteEffectOnWholeRun(remark);
@@ -87,7 +75,6 @@ final class CaseRunRecorder {
 
     private void noteEffectOnWholeRun(Remark remark) throws UnsupportedByModel {
         if (remark.kind() == Remark.Kind.LACKS) {
-            // The model lacks a feature that the call needs.
             throw new UnsupportedByModel(remark.value());
         }
         if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
@@ -118,12 +105,10 @@ final class CaseRunRecorder {
         }
     }
 
-    /** Completes the facts of a call that has returned. */
     void afterCall(int callIndex) {
         Call call = calls.get(callIndex);
         Machine m = models.machine();
         limitDetector.afterCall(call, m);
-        // The call "observe" reports the state of its pages, such as their PTE bits and flags.
         if (call.type() == CallType.OBSERVE && !models.isOver()) {
             factsByCall.get(callIndex).observe(new PageFacts(models, MmId.of(call.mm()), dirtyBits, kernelChoices));
         }
@@ -135,7 +120,6 @@ final class CaseRunRecorder {
         setupEffects.add(counters, m);
     }
 
-    /** The facts that the calls have shown so far, and the counters that the test asks for, such as {@code faults}. */
     RunOutcome outcome() {
         RunOutcome shown =
                 new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
@@ -150,7 +134,6 @@ final class CaseRunRecorder {
         return factsByCall.get(callIndex).counters();
     }
 
-    /** Whether an allocation has been made to fail in this run. */
     boolean hasInjectedFailure() {
         return hasInjectedFailure;
     }

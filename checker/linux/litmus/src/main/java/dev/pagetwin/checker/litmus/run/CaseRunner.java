@@ -12,36 +12,23 @@ import dev.pagetwin.spec.Bounds;
 import java.util.Map;
 
 /**
- * Runs a <em>case</em> on the model in every possible way. A case is one concrete program of a litmus test: a short
- * list of system calls and memory accesses. There is a run ({@link CaseRun}) for each interleaving, each allocation
- * that is made to fail, each choice of readahead, and each release of Linux that acts differently.
- *
- * <p>Each run compares a <em>design</em> (the implementation under test) with the specification, and fails if they
- * diverge. Otherwise the run has an <em>outcome</em>: the values that its calls have shown, such as results and tags.
- *
- * <p>A design's state cannot be copied, so each run starts at boot. The runs with the fewest preemptions come first.
- * When a budget of work is used up, the rest are left out, and the result says so.
+ * Runs a case on the model in every way: each interleaving, failed allocation, readahead and differing release. A
+ * design's state cannot be copied, so each run starts at boot. Runs with fewer preemptions come first, and the result
+ * says if the budget has left some out.
  */
 public final class CaseRunner {
     /**
-     * The budget of work for one case. Each step (an operation of the specification) costs {@link #FIXED_WORK_PER_STEP}
-     * plus the size of the machine, which is its number of PTEs, frames, swap slots and shmem pages. Once the budget is
-     * used up, runs start only to reach {@link #MIN_RUNS}.
+     * For one case. A step costs {@link #FIXED_WORK_PER_STEP} plus the machine's PTEs, frames, slots and shmem pages.
      */
     private static final long WORK_BUDGET = 30_000_000;
 
-    /**
-     * The number of runs that a case gets even if its budget is used up. A case with a THP needs a large machine, and
-     * would otherwise get only one or two runs.
-     */
+    /** Even beyond the budget: a case with a THP would otherwise get only one or two runs. */
     private static final int MIN_RUNS = 16;
 
-    /** The part of a step's cost that does not depend on the size of the machine. */
     private static final int FIXED_WORK_PER_STEP = 100;
 
     private final Design design;
 
-    /** How strictly the design is compared with the specification. */
     private final Compare compare;
 
     private final long workBudget;
@@ -57,7 +44,7 @@ public final class CaseRunner {
     }
 
     /**
-     * Makes all runs of a case of a test, which must be written for 4K pages.
+     * The test must be written for 4K pages.
      *
      * @throws Unsupported if the design does something that pagetwin cannot check
      */
@@ -72,8 +59,7 @@ public final class CaseRunner {
     }
 
     /**
-     * Returns the steps of one run of a case. It picks a failing run if there is one. Otherwise it picks a run whose
-     * outcome satisfies the conditions in the test's {@code assume} lines.
+     * The steps of a failing run if there is one, and otherwise of a run that meets the {@code assume} lines.
      *
      * @throws Unsupported if the model cannot run the case, or if no run satisfies those conditions
      */
@@ -87,8 +73,6 @@ public final class CaseRunner {
             return new SizedRun(failure.bounds(), failure.ops());
         }
         for (Map.Entry<RunOutcome, CaseResult.Runs> runs : result.outcomes().entrySet()) {
-            // A case may have more calls than the test's file, where a line "any" stands for them. The assume lines
-            // number the calls as the file does.
             RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.getKey());
             if (!test.breaksAssumption(testCase, outcome)) {
                 return runs.getValue().witness();
@@ -97,7 +81,6 @@ public final class CaseRunner {
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
-    /** Makes runs until all ways through the case have been tried, or the budget is used up. */
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds)
             throws UnsupportedByModel, NotApplicable {
         CaseExploration exploration = new CaseExploration(test, testCase, bounds, design, compare);
@@ -110,7 +93,7 @@ public final class CaseRunner {
                 if (!exploration.hasFailures()) {
                     throw unsupported;
                 }
-                // Throwing would report the case as skipped, and hide the failures of earlier runs. Just stop.
+                // Throwing would report the case as skipped, and hide the failures of earlier runs.
                 break;
             }
         }

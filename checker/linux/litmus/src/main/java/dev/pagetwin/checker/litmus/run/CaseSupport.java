@@ -12,16 +12,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Rejects a test program that the model cannot run, before any run starts. Such a program is one <em>case</em> of a
- * litmus test: a {@code setup} line with settings, followed by system calls. This class checks the settings, and
- * combinations of calls. {@link CallPlans#unsupportedPartOf} checks each single call.
- */
+/** Rejects settings and combinations of calls that the model cannot run, before any run starts. */
 final class CaseSupport {
-    /**
-     * The settings that the model supports. The number of CPUs does not matter, since the model tries every
-     * interleaving.
-     */
+    /** The number of CPUs does not matter, since the model tries every interleaving. */
     private static final Set<Arg> SUPPORTED_SETTINGS =
             EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS, Arg.READAHEAD, Arg.SETTLED);
 
@@ -44,14 +37,12 @@ final class CaseSupport {
                 throw new UnsupportedByModel(unsupportedPart);
             }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER);
-            // The model cannot fail one given allocation (fail-nth=3), or start a race after a given time (delay=100).
-            // It supports only the value *, which tries every allocation or every moment.
+            // The model has no nth allocation and no time, so it supports only fail-nth=* and delay=*.
             boolean hasFixedFailure = call.has(Arg.FAIL_NTH) && i != testCase.sweptFailureCall();
             require(!hasFixedFailure, call, Arg.FAIL_NTH, "; write fail-nth=*");
             boolean hasFixedDelay = call.has(Arg.DELAY) && i != testCase.sweptDelayCall();
             require(!hasFixedDelay, call, Arg.DELAY, "; write delay=*");
         }
-        // A Step is either a single call, or the calls of one race.
         for (Step step : program.steps()) {
             checkExit(step.calls());
         }
@@ -62,16 +53,13 @@ final class CaseSupport {
         require(isSupported, call, arg, /* advice= */ "");
     }
 
-    /** Throws unless {@code isSupported}, and names the argument with its value, followed by {@code advice}. */
     private static void require(boolean isSupported, Call call, Arg arg, String advice) throws UnsupportedByModel {
         if (!isSupported) {
             throw new UnsupportedByModel(call.type().text() + " " + arg.text() + "=" + call.valueText(arg) + advice);
         }
     }
 
-    /**
-     * Rejects a race between an exit and another call of the same process. The first call races with all the others.
-     */
+    /** Rejects a race between an exit and another call of the same process. */
     private static void checkExit(List<Call> race) throws UnsupportedByModel {
         Call first = race.get(0);
         for (Call other : race.subList(1, race.size())) {
@@ -82,9 +70,8 @@ final class CaseSupport {
     }
 
     /**
-     * Requires that all {@code ksm} calls name the same range, with no fork or mremap between them. In the model, such
-     * a call scans only its own range. In Linux, ksmd also scans the ranges of earlier calls, even after fork has
-     * copied them or mremap has moved them.
+     * In the model, {@code ksm} scans only its own range. Linux's ksmd also scans those of earlier calls, even after
+     * fork or mremap. So all {@code ksm} calls must name one range, with neither between them.
      */
     private static void checkKsm(List<Call> calls) throws UnsupportedByModel {
         Call earlierKsm = null;

@@ -13,37 +13,26 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the model's page data back into the byte that a test program has written.
- *
- * <p>A program can fill any granule (16 bytes of a page) with any byte. The model keeps just one value from 0 to 15 for
- * a whole page ({@link CallPlans#dataValue}). The bytes 0 to 15 stay as they are. Larger bytes start again at 1: 16
- * becomes 1, 17 becomes 2, and so on.
- *
- * <p>To translate a value back, this class looks at all writes of the program. It collects the bytes that become this
- * value, and that can have reached the address. If there is exactly one such byte, that byte is the answer. Otherwise
- * the data is reported as unknown.
+ * Translates the model's one value for a page ({@link CallPlans#dataValue}) back into the byte that the program wrote.
+ * It is unknown unless exactly one byte that can have reached the address has that value.
  */
 final class DataValues {
-    /** The granules from {@code first} up to, but not including, {@code end}. */
     private record GranuleRange(int first, int end) {
         boolean contains(int granule) {
             return first <= granule && granule < end;
         }
     }
 
-    /** Every byte that the program writes. */
     private final Set<Integer> allBytes = new HashSet<>();
 
     /** For each address, the bytes that are written to it or that mremap moves to it. */
     private final Map<Integer, Set<Integer>> bytesByAddress = new HashMap<>();
 
-    /** The distinct ranges of granules that the program's writes cover within a page. */
     private final Set<GranuleRange> granuleRanges = new HashSet<>();
 
-    /** Whether some call gives the granules of a page different bytes. */
     private final boolean variesByGranule;
 
-    /** Whether the program may map its file. Data can then reach any address through the file. */
+    /** Through the file, data can reach any address. */
     private final boolean usesFile;
 
     private DataValues(Program program) {
@@ -51,13 +40,12 @@ final class DataValues {
         usesFile = program.uses(Arg.MAP); // some mmap has a map= other than the default, "anon"
     }
 
-    /** Collects the writes of a program. Throws, and so skips the test, if one value for each page is too coarse. */
+    /** Throws, and so skips the test, if one value for each page is too coarse. */
     static DataValues of(Program program) throws UnsupportedByModel {
         DataValues data = new DataValues(program);
         data.addCalls(program);
         if (program.uses(Arg.RACE)) {
-            // In a race, a store that is listed after an mremap may run before it. The mremap then moves the stored
-            // bytes too. A second pass over the calls accounts for that.
+            // In a race, a store may run before an earlier mremap, which then moves its bytes. Hence a second pass.
             data.addCalls(program);
         }
         data.requireOneValuePerPageSuffices(program);
@@ -65,9 +53,8 @@ final class DataValues {
     }
 
     /**
-     * Returns the byte that a test reads from a granule, or {@link RunOutcome#UNKNOWN}.
-     *
-     * @param modelValue the model's value of the page, or {@link RunOutcome#NOTHING} if the read has faulted
+     * {@code modelValue} is {@link RunOutcome#NOTHING} if the read has faulted. The result may be
+     * {@link RunOutcome#UNKNOWN}.
      */
     String byteRead(String modelValue, int va, int granule) {
         if (modelValue.equals(RunOutcome.NOTHING)) {
@@ -88,7 +75,6 @@ final class DataValues {
         return candidates.size() == 1 ? candidates.get(0).toString() : RunOutcome.UNKNOWN;
     }
 
-    /** Whether the written granules of a page may hold different bytes. */
     private boolean granulesMayDiffer() {
         return variesByGranule || granuleRanges.size() > 1;
     }
@@ -128,15 +114,11 @@ final class DataValues {
         }
     }
 
-    /** The set of an address in {@link #bytesByAddress}, which is created on first use. */
     private Set<Integer> bytesAt(int va) {
         return bytesByAddress.computeIfAbsent(va, _ -> new HashSet<>());
     }
 
-    /**
-     * The kernel looks at data to find zero-filled pages, and to find equal pages for KSM. This method throws if the
-     * model, with its single value for a page, could decide differently.
-     */
+    /** The kernel finds zero pages and KSM's duplicates by data. Throws if the model could decide otherwise. */
     private void requireOneValuePerPageSuffices(Program program) throws UnsupportedByModel {
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
         // A write of 0 to one granule would make the model take the whole page for zero-filled.

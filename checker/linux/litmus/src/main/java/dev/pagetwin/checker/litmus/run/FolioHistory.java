@@ -6,17 +6,13 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.HashSet;
 import java.util.Set;
 
-/**
- * Remembers two things about the past of one run of a test program. Linux's behaviour depends on them, but the model's
- * state ({@link Machine}) does not keep them.
- */
+/** The past of a run on which Linux's behaviour depends, but which a {@link Machine} does not keep. */
 final class FolioHistory {
     private boolean hasAllocatedPages;
 
     /** The large folios that three processes have mapped at once, each by its first page. */
     private final Set<Pfn> foliosMappedByThree = new HashSet<>();
 
-    /** Takes note of the state after an operation. */
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
         foliosMappedByThree.removeIf(m::free); // forget the folios that are free again
@@ -38,15 +34,12 @@ final class FolioHistory {
         return pte instanceof Pte.Present present && m.head(present.page()).equals(head);
     }
 
-    /** Whether any page was ever allocated. If not, no VMA can have an {@code anon_vma}. */
+    /** If no page was ever allocated, no VMA can have an {@code anon_vma}. */
     boolean hasAllocatedPages() {
         return hasAllocatedPages;
     }
 
-    /**
-     * Whether three processes have ever mapped this large folio at once. Linux 7.3 can then no longer tell exactly
-     * whether the folio is shared.
-     */
+    /** Once three processes have, Linux 7.3 can no longer tell exactly whether the folio is shared. */
     boolean wasMappedByThreeProcesses(Pfn head) {
         return foliosMappedByThree.contains(head);
     }

@@ -22,12 +22,8 @@ import dev.pagetwin.spec.op.swap.Reclaim;
 import java.util.stream.IntStream;
 
 /**
- * Tracks the kernel settings that the calls of a test program can change, but that the model's state does not have: the
- * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. The <em>guest</em> is the VM
- * in which the same program runs on a real kernel.
- *
- * <p>The model can run the program as long as the missing settings make no difference. When one of them would matter,
- * {@link #requireSettingsIrrelevant} throws, and the program is reported as skipped.
+ * The kernel settings that calls can change, but that the model lacks: folio sizes, the swap device and madvise flags.
+ * When one would matter, {@link #requireSettingsIrrelevant} throws, and the case is skipped.
  */
 final class GuestSettings {
     /** The number of slots in the guest's swap file. */
@@ -36,16 +32,13 @@ final class GuestSettings {
     /** The number of slots in the guest's ordinary swap devices. */
     private static final int DEVICE_SLOTS = 4095;
 
-    /** The program's first line, which holds the initial settings. */
     private final Call setup;
 
-    /** Says which operations of the specification each call runs. That depends on the enabled folio sizes. */
     private CallPlans plans;
 
     /** The current swap device, as a value of the argument {@code swap=}. */
     private int swapDevice;
 
-    /** Whether large folios are enabled for shmem. */
     private boolean hasLargeShmemFolios;
 
     private final VmaAdvice advice = new VmaAdvice();
@@ -71,7 +64,6 @@ final class GuestSettings {
         return 2 * inUse > (setup.is(Arg.SWAP, "file") ? FILE_SLOTS : DEVICE_SLOTS);
     }
 
-    /** Takes note of a call that has returned. */
     void update(Call call) {
         switch (call.type()) {
             case THP -> {

@@ -17,14 +17,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tracks the PTEs that only the hardware has made dirty, so that a test can report their software dirty bit correctly.
- *
- * <p>On arm64, a store through a clean, writable PTE clears its read-only bit, and leaves the software dirty bit unset.
- * The implementation tells these two kinds of dirty apart only for PTEs, and only on a machine with contpte. This class
- * covers the rest by watching each operation: all PMD mappings, and the PTEs of a machine without contpte.
+ * Tracks the PTEs that only the hardware has dirtied: on arm64, a store clears the read-only bit, and leaves the
+ * software dirty bit unset. The implementation tells these apart only for PTEs on a machine with contpte, so this class
+ * covers the rest.
  */
 final class HardwareDirtyBits {
-    /** A writable PTE or PMD mapping. For a PMD mapping, {@code va} and {@code page} are the first of its range. */
+    /** For a PMD mapping, {@code va} and {@code page} are the first of its range. */
     private record Mapping(MmId mm, Va va, Pfn page, boolean isPmd, boolean tagged) {}
 
     /** The mappings that are dirty without the software bit. */
@@ -36,8 +34,7 @@ final class HardwareDirtyBits {
         } else if (op instanceof Stg stg) {
             afterWrite(before, stg.mm(), stg.va());
         }
-        // Whenever the kernel changes a PTE, it moves the dirty state into the software bit, so the PTE is forgotten
-        // here. The exception is mremap, which moves the PTE to another address with its bits unchanged.
+        // Any change of a PTE moves its dirty state into the software bit, except a move by mremap.
         List<Mapping> changed = hardwareDirty.stream()
                 .filter(mapping -> !isDirtyIn(after, mapping))
                 .toList();
@@ -49,7 +46,6 @@ final class HardwareDirtyBits {
         }
     }
 
-    /** Follows a mapping that mremap has just moved to its new address. */
     private void addIfMoved(Mapping old, Machine before, Machine after) {
         for (Va va : after.mm(old.mm()).ptes().keys()) {
             Mapping moved = new Mapping(old.mm(), va, old.page(), old.isPmd(), old.tagged());
@@ -59,7 +55,6 @@ final class HardwareDirtyBits {
         }
     }
 
-    /** Notes a store of data ({@code Store}) or of a tag ({@code Stg}). */
     private void afterWrite(Machine before, MmId mm, Va va) {
         Mapping mapping = writableMapping(before, mm, va);
         boolean hasContpte = before.bounds().cont() > 1;
@@ -69,7 +64,6 @@ final class HardwareDirtyBits {
         }
     }
 
-    /** Whether a state has this very mapping, and it is dirty there. */
     private static boolean isDirtyIn(Machine m, Mapping mapping) {
         MmId mm = mapping.mm();
         return m.alive(mm)
@@ -77,7 +71,6 @@ final class HardwareDirtyBits {
                 && m.mm(mm).presentAt(mapping.va()).dirty();
     }
 
-    /** The mapping at an address; null unless it is present and writable. */
     private static @Nullable Mapping writableMapping(Machine m, MmId mm, Va va) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || !pte.prot().writable()) {

@@ -7,22 +7,13 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.swap.SwapIn;
 
-/**
- * Follows one run of a test program on the model, and notices where Linux may act differently, because it has state
- * that the model lacks. Such a known difference is a <em>limit</em> of the model. This class adds it to {@link
- * ReachedLimits}, so that the results that it affects are reported as unknown.
- *
- * <p>A {@link Call} is a system call or memory access of the program, and consists of several operations ({@link Op})
- * of the model.
- */
+/** Notices where Linux may act differently because of state that the model lacks, for {@link ReachedLimits}. */
 final class LimitDetector {
     private final GuestSettings settings;
     private final ReachedLimits limits;
 
-    /** Tracks the adjacent VMAs that Linux may not have merged. */
     private final VmaOrigins vmaOrigins;
 
-    /** Tracks the size of the folio for which each swap slot was allocated. */
     private final SlotOrigins slotOrigins = new SlotOrigins();
 
     LimitDetector(GuestSettings settings, ReachedLimits limits, MlockHistory mlocks) {

@@ -15,8 +15,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A <em>limit</em>: a known difference between the model and Linux. Each is a section of the resource {@code
- * limits.txt}, such as this shortened one:
+ * A limit: a known difference between the model and Linux. Each is a section of the resource {@code limits.txt}, such
+ * as this shortened one:
  *
  * <pre>
  * A collapse ends in a PMD mapping.
@@ -26,17 +26,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   title all collapse on writable anon: +PMD
  * </pre>
  *
- * <p>When a test on the model meets a limit, it reports the values that the limit affects as unknown. The command
- * {@code conform} checks a real kernel against the model, and uses the limits to explain the mismatches that it finds.
- *
- * @param difference what Linux does differently, in one sentence: the section's heading
- * @param reason why the model does not do the same
- * @param name the constant by which a run records that it has met the limit. Null if no run can meet it, because such
- *     tests are skipped
- * @param facts the names of the values that are unknown once a run has met the limit, besides costs and counters
- * @param onlyInSwap whether those values are unknown only for pages that have a swap slot and no present PTE
- * @param titles the mismatches that the limit explains. Each begins with a release or {@code all}. The rest, after a
- *     space, is the title that {@code conform} prints for the mismatch
+ * @param name null if no run can meet the limit, because such tests are skipped
+ * @param facts those that it makes unknown, besides measures
+ * @param onlyInSwap whether that is only for pages with a swap slot and no present PTE
+ * @param titles each a release or {@code all}, a space, and the title of a mismatch of {@code conform} that it explains
  */
 public record ModelLimit(
         String difference,
@@ -45,7 +38,6 @@ public record ModelLimit(
         Set<String> facts,
         boolean onlyInSwap,
         List<String> titles) {
-    /** The limits in the order of their file. */
     public static final List<ModelLimit> ALL = Section.read(ModelLimit.class, "limits.txt").stream()
             .map(ModelLimit::parse)
             .toList();
@@ -73,7 +65,6 @@ public record ModelLimit(
         return ALL.stream().filter(limit -> limit.name == name).findFirst().orElseThrow();
     }
 
-    /** The titles of the mismatches that this limit explains on a release. */
     public List<String> titlesOn(LinuxRelease release) {
         List<String> found = new ArrayList<>();
         for (String line : titles) {

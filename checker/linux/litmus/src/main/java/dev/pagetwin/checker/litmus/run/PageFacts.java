@@ -18,13 +18,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the state of a page on the model, for a test's call {@code observe}. The state consists of <em>facts</em>:
- * named values such as {@code dirty=yes}. On a real kernel the same facts come from the PTE, from pagemap and from
- * {@code /proc/kpageflags}.
- *
- * <p>The bits of a PTE are read from the page tables of the implementation, and all else from the specification's
- * state. A fact that the model cannot tell is left out, and the caller reports it as unknown. One example is {@code
- * young} for a present PTE, since the model's fork and swapoff do not age PTEs.
+ * The facts of a page on the model, which a real kernel takes from the PTE, pagemap and {@code /proc/kpageflags}. PTE
+ * bits come from the implementation, and the rest from the specification. A fact that the model cannot tell is left
+ * out, such as {@code young}, since its fork and swapoff do not age PTEs.
  */
 final class PageFacts {
     private static final int VALID_BIT = 0;
@@ -36,7 +32,6 @@ final class PageFacts {
     /** The model lacks every call and setting that would make one of these facts true. */
     private static final List<String> ALWAYS_FALSE = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
 
-    /** The facts that are flags of a physical page. */
     private static final List<String> PAGE_FLAGS = List.of(
             "locked",
             "dirty",
@@ -58,7 +53,7 @@ final class PageFacts {
     private final MmId mm;
     private final HardwareDirtyBits dirtyBits;
 
-    /** The implementation's PTEs as 64-bit words. The key is the process and the address, separated by a space. */
+    /** The implementation's PTEs, by process and address with a space between. */
     private final Map<String, Long> encodedPtes;
 
     private final CaseKernelChoices kernelChoices;
@@ -71,7 +66,6 @@ final class PageFacts {
         this.encodedPtes = run.twin().implementation().rawPtesByAddress(m);
     }
 
-    /** The facts of one page, by name. */
     Map<String, String> of(Va va) {
         Map<String, String> facts = new HashMap<>();
         ALWAYS_FALSE.forEach(name -> facts.put(name, RunOutcome.NO));
@@ -121,24 +115,21 @@ final class PageFacts {
         return shmemOffsetAt(va) != null;
     }
 
-    /** The offset in the shmem file that the address maps, or null if it does not map the file. */
     private @Nullable Offset shmemOffsetAt(Va va) {
         return m.offset(mm, va);
     }
 
-    /** Whether the page has a swap slot and no present PTE. */
     boolean isInSwap(Va va) {
         boolean hasPresentPte = m.mm(mm).mapped(va) != null;
         return !hasPresentPte && Willneed.slotAt(m, mm, va) != null;
     }
 
-    /** Adds the facts that come from the PTE and from pagemap. {@code pte} is null if the PTE is empty. */
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
         boolean present = pte instanceof Pte.Mapped;
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
         PTE_BITS.forEach((name, bit) -> facts.put(name, yesOrNo(hasBit(encoded, bit))));
         boolean isValid = hasBit(encoded, VALID_BIT);
-        // This is not the opposite of "present" below. It is about the hardware: a PTE that is not empty, but invalid.
+        // Not the opposite of "present": to the hardware, the PTE is not empty, but invalid.
         facts.put("non-present", yesOrNo(pte != null && !isValid));
         facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va))); // arm64 calls a PMD mapping a block
         facts.put("present", yesOrNo(present));
@@ -146,17 +137,17 @@ final class PageFacts {
         facts.put("file", yesOrNo(pte != null && isShmem(va)));
         facts.put("exclusive", yesOrNo(pte instanceof Pte.Present entry && pagemapExclusiveBit(va, entry.page())));
         facts.put("zero", yesOrNo(pte instanceof Pte.Zero));
-        // Without a present PTE, "young" is false. With one, it is left out as unknown.
+        // With a present PTE, "young" is left out as unknown.
         if (!present) {
             facts.put("young", RunOutcome.NO);
         }
         if (present && dirtyBits.lacksSoftwareBit(m, mm, va)) {
-            // In Linux, only the hardware has dirtied this PTE. The hardware does not set the software dirty bit.
+            // The hardware does not set the software dirty bit.
             facts.put("sw-dirty", RunOutcome.NO);
         }
     }
 
-    /** The exclusive bit of pagemap. Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
+    /** Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
     private boolean pagemapExclusiveBit(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
         if (!m.mm(mm).pmdMapped(va)) {
@@ -170,7 +161,6 @@ final class PageFacts {
         return kernelChoices.followsLinux73() ? headIsExclusive : pageIsExclusive;
     }
 
-    /** The facts of an address that has no page in memory, not even in the swap cache or the page cache. */
     private static void addNoPhysicalPage(Map<String, String> facts) {
         PAGE_FLAGS.forEach(name -> facts.put(name, RunOutcome.NO));
         facts.put("resident", RunOutcome.NO);
@@ -203,8 +193,7 @@ final class PageFacts {
         facts.put("mapcount", Integer.toString(m.mappings(page)));
         facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));
         facts.put(RunOutcome.ORDER, Integer.toString(folio.order()));
-        // For an unmapped private page, "anon" stays unknown. A folio in the swap cache is anonymous only if it was
-        // mapped before, and the model does not remember that.
+        // A folio in the swap cache is anonymous only if it was mapped before, which the model does not remember.
         if (!isPrivate || m.mappings(page) > 0) {
             facts.put("anon", yesOrNo(isPrivate));
         }

@@ -8,10 +8,6 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Bounds;
 import java.util.Set;
 
-/**
- * Measures what a test program needs: how many processes, addresses, pages and so on. {@link CaseBounds} sizes the
- * model's machine by these numbers.
- */
 final class ProgramDemand {
     private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
 
@@ -20,25 +16,22 @@ final class ProgramDemand {
     /** The size of the address space, in pages. */
     int addresses = 1;
 
-    /** The granules (the units that have a tag) in each page, up to the last that a call names. */
+    /** Up to the last granule that a call names. */
     int granules = 1;
 
     /** The size of the program's shmem file, in pages; 0 if the program does not use the file. */
     int filePages;
 
-    /** The pages that the calls map or fallocate, summed over all calls. */
     int mappedPages;
 
     /** Folios that are needed besides the mapped pages, such as the destination of a migration. */
     int spareFolios = 1;
 
-    /** The largest folio order. */
     int order;
 
     ProgramDemand(Program program) {
         order = FolioSizes.of(program.setup()).largestOrder();
         for (Call call : program.calls()) {
-            // Processes are numbered from 0. An argument that a call does not take has its default, which is 0 here.
             processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
             granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
             if (call.type().takes(Arg.VA)) {
@@ -50,7 +43,7 @@ final class ProgramDemand {
             }
             switch (call.type()) {
                 case MMAP, FALLOCATE -> mappedPages += call.len();
-                // With dontunmap the source stays mapped, so the whole length is new. Otherwise only the growth is.
+                // With dontunmap the source stays mapped, so the whole length is new.
                 case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
                 case SOFT_OFFLINE, PIN -> spareFolios++;
                 case THP -> order = Math.max(order, FolioSizes.of(call).largestOrder());
@@ -60,8 +53,7 @@ final class ProgramDemand {
             }
         }
         if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-            // The model gives the highest frames of node 0 to pages that come back from swap, and the lowest frames to
-            // other pages. The new THP needs a free, aligned block between the two.
+            // Swapped-in pages get node 0's highest frames, and others its lowest. The THP needs a block between them.
             spareFolios++;
         }
         if (filePages > 0 && program.uses(Arg.GROW)) {
@@ -70,13 +62,11 @@ final class ProgramDemand {
         }
     }
 
-    /** Whether a call makes a shared mapping of the file, or works on it directly by file offset. */
     private static boolean usesFile(Call call) {
         boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
         return call.is(Arg.MAP, "shared") || namesOffsetOnly;
     }
 
-    /** Whether the program collapses pages into a THP after a call that may have swapped some out. */
     private static boolean collapsesAfterSwap(Program program) {
         Set<CallType> pagingOut = Set.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE, CallType.RECLAIM);
         return program.calls().stream()

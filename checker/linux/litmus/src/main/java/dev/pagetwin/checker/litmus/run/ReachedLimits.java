@@ -9,13 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Tracks the limits that one run of a test on the model has met. A <em>limit</em> is a known difference between the
- * model and Linux. {@link PlanLimit} is its name, and {@link ModelLimit} its description.
- *
- * <p>A test reports <em>facts</em>: named values such as {@code tag} or {@code dirty}. Once the run has met a limit,
- * {@link #valueOrUnknown} reports the facts that the limit affects as unknown.
- */
+/** The limits that one run has met, which make facts unknown. */
 final class ReachedLimits {
     private static final Set<String> CONTENT_FACTS = Set.of("data", "tag");
 
@@ -30,10 +24,7 @@ final class ReachedLimits {
         met.add(limit);
     }
 
-    /**
-     * Notes an {@code MADV_FREE}, which keeps or discards whole folios. If a limit has made their sizes unknown, the
-     * data and tags that a process reads afterwards are unknown too.
-     */
+    /** {@code MADV_FREE} keeps or discards whole folios, so if their sizes are unknown, later data and tags are too. */
     void afterMadvFree() {
         for (PlanLimit name : met) {
             // The facts "head" and "tail" are the page flags that show where a folio begins and ends.
@@ -48,18 +39,11 @@ final class ReachedLimits {
         return met;
     }
 
-    /** For each limit that has made facts unknown in this run, the names of those facts. */
     Map<ModelLimit, Set<String>> unknownFactsByLimit() {
         return unknownFactsByLimit;
     }
 
-    /**
-     * Returns {@code value}, or {@link RunOutcome#UNKNOWN} if a limit that was met affects the fact. In that case, also
-     * records the fact for {@link #unknownFactsByLimit()}. Every limit affects the costs and counters, such as the
-     * number of faults.
-     *
-     * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
-     */
+    /** Records a fact that becomes unknown. Every limit affects the measures. */
     String valueOrUnknown(String fact, String value, boolean isInSwap) {
         String reported = value;
         for (PlanLimit name : met) {

@@ -8,14 +8,10 @@ import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Watches all runs of a test program for settings that have had no effect, such as a swap device that no page was
- * written to. The user is told about such settings, because the test then does not exercise what its author intended.
- */
+/** Finds settings that had no effect in any run, so that the test does not exercise what its author intended. */
 final class SetupEffects {
     private final Program program;
 
-    /** Whether the test names a swap device explicitly. */
     private final boolean testChoosesSwapDevice;
 
     private boolean hasWrittenToSwap;
@@ -25,7 +21,6 @@ final class SetupEffects {
 
     private boolean hasLargeFolio;
 
-    /** The number of runs in which an allocation was made to fail. */
     private int injectedRuns;
 
     SetupEffects(Program program, boolean testChoosesSwapDevice) {
@@ -33,7 +28,6 @@ final class SetupEffects {
         this.program = program;
     }
 
-    /** Takes note of a call that has ended. */
     void add(CallCounters counters, Machine m) {
         hasWrittenToSwap |= counters.hasCounted(CallCounters.PAGES_WRITTEN);
         hasSwappedZeroes |= counters.hasCounted(CallCounters.ZERO_FILLED_PAGES_SWAPPED);
@@ -48,12 +42,7 @@ final class SetupEffects {
         return injectedRuns;
     }
 
-    /**
-     * A sentence for each setting that had no effect.
-     *
-     * @param injectedCallIndex the index of the call whose allocations are made to fail ({@code fail-nth=*}); negative
-     *     if there is no such call
-     */
+    /** {@code injectedCallIndex} is that of the call with {@code fail-nth=*}, or negative. */
     List<String> notes(int injectedCallIndex) {
         Call setup = program.setup();
         List<String> notes = new ArrayList<>();

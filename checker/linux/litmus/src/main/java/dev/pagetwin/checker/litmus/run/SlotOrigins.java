@@ -15,16 +15,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Detects the swap faults in which Linux might read several large folios back as a single, larger one.
- *
- * <p>Linux does that only if the folios have consecutive swap slots. Whether two neighbouring folios get such slots is
- * a matter of chance, which the model cannot predict. To recognise these faults, this class remembers the order of the
- * folio for which each slot was allocated. The model's own state does not keep that.
+ * Detects swap faults in which Linux might read several large folios back as one, if they happen to have consecutive
+ * slots. For that it remembers the order of each slot's folio, which the model does not keep.
  */
 final class SlotOrigins {
     private final Map<SlotId, Integer> folioOrderBySlot = new HashMap<>();
 
-    /** Takes note of an operation that has succeeded. */
     void afterStep(Op op, Machine before) {
         if (op instanceof Reclaim.AddToSwap add) {
             SlotId firstSlot = add.slot(); // null if no slot could be allocated
@@ -37,17 +33,12 @@ final class SlotOrigins {
         }
     }
 
-    /**
-     * Whether a swap fault could read several large folios back as one, if their slots happened to be consecutive.
-     *
-     * @param sizes the folio sizes that are enabled
-     */
     boolean mayJoinFolios(SwapIn.Lookup fault, Machine m, FolioSizes sizes) {
         // Linux reads large folios only from a synchronous device, such as zram.
         if (m.bounds().profile().device() != Profile.Device.SYNC) {
             return false;
         }
-        // Try each order that the joined folio could have. MAX_ORDER is the order of a PMD, which is never read whole.
+        // MAX_ORDER is the order of a PMD, which is never read whole.
         int leastOrder = sizes.hasSmallerOrders() ? 1 : sizes.largestOrder();
         for (int order = leastOrder; order <= sizes.largestOrder() && order < Bounds.MAX_ORDER; order++) {
             Va alignedStart = Va.of(fault.va().index() >> order << order);
@@ -58,10 +49,6 @@ final class SlotOrigins {
         return false;
     }
 
-    /**
-     * Whether all {@code 2^order} pages from {@code start} on are in swap and not in the swap cache, and were swapped
-     * out in large folios of an order below {@code order}.
-     */
     private boolean hasOnlySmallerLargeFolios(Machine m, MmId mm, Va start, int order) {
         if (!m.bounds().inRange(start, 1 << order)) {
             return false;

@@ -22,7 +22,6 @@ enum SmapsSize {
         this.fact = fact;
     }
 
-    /** The size that a test asks for by this name, such as {@code smaps.Rss}, or null. */
     static @Nullable SmapsSize named(String fact) {
         for (SmapsSize size : values()) {
             if (size.fact.equals(fact)) {

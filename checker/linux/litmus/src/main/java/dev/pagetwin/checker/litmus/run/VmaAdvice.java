@@ -14,11 +14,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Remembers a test program's uses of {@code MADV_HUGEPAGE}, {@code MADV_NOHUGEPAGE} and {@code MADV_MERGEABLE}. Linux
- * keeps that advice in VMA flags, which the model lacks. So the model may allocate a large folio where Linux would not.
- *
- * <p>For example, {@code MADV_MERGEABLE} on pages 0 and 1 splits a VMA before page 2. Linux then allocates no folio for
- * pages 0 to 3, while the model still sees a single VMA.
+ * Remembers {@code MADV_HUGEPAGE}, {@code MADV_NOHUGEPAGE} and {@code MADV_MERGEABLE}. Linux keeps them in VMA flags,
+ * and so splits VMAs. The model lacks the flags, and may allocate a large folio where Linux would not.
  */
 final class VmaAdvice {
     private boolean usedHugePage;
@@ -30,7 +27,6 @@ final class VmaAdvice {
     /** Whether an mremap may have moved one of those ranges. */
     private boolean boundariesAreOutOfDate;
 
-    /** Takes note of a call that has returned. */
     void update(Call call) {
         switch (call.type()) {
             case HUGEPAGE -> {
@@ -49,15 +45,12 @@ final class VmaAdvice {
         boundaries.add(call.range().end());
     }
 
-    /** Whether the program has used {@code MADV_HUGEPAGE} so far. */
     boolean hasAskedForHugePages() {
         return usedHugePage;
     }
 
     /**
      * Throws, and so skips the case, if the advice may keep Linux from allocating the large folio of this operation.
-     *
-     * @param op a {@code Large.Fault}, {@code LargeSwapIn.Read}, {@code Pmd.Fault} or {@code Collapse}
      */
     void requireNoObstacleToLargeFolio(Op op, Machine m) throws UnsupportedByModel {
         if (usedNoHugePage) {
@@ -81,7 +74,6 @@ final class VmaAdvice {
         };
     }
 
-    /** Whether there is a boundary inside the aligned folio of this order that contains {@code va}. */
     private boolean folioSpansBoundary(Va va, int order) {
         int pages = 1 << order;
         int first = va.index() / pages * pages; // rounded down to the folio's start

@@ -15,37 +15,24 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the places where Linux may have two adjacent anonymous VMAs, while the model sees one because their attributes
- * are equal. Such a place is a <em>hidden boundary</em>.
- *
- * <p>For example, a process writes to page 0 and to page 5, and then moves page 5 to address 1 with mremap. Pages 0 and
- * 1 now have equal attributes, so the model sees one VMA. Linux keeps two: it merges VMAs only if they share an {@code
- * anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}).
- *
- * <p>The model has neither field; its {@link Vma} is just the attributes of one page. So this class tracks both fields
- * for each page, and calls them the page's {@link Origin}. It may report a boundary where Linux has none, because Linux
- * also merges a VMA that has had no fault yet.
+ * Finds hidden boundaries, where Linux may have two anonymous VMAs and the model sees one. Linux merges only VMAs with
+ * a common {@code anon_vma} and consecutive {@code vm_pgoff} ({@code can_vma_merge_after}), which the model lacks. It
+ * may report too many, because Linux also merges a VMA that has had no fault yet.
  */
 final class VmaOrigins {
-    /** A page of a process. {@code va} is a virtual page number, like every {@code int} address in this class. */
+    /** {@code va} is a virtual page number, like every {@code int} address in this class. */
     private record Address(MmId mm, int va) {}
 
     /**
-     * What Linux compares, besides the attributes, before it merges two neighbouring pages into one VMA.
-     *
-     * @param anonVma a number that identifies the {@code anon_vma}
-     * @param distanceMoved how many pages mremap has moved the page: -4 after a move from 5 to 1. A page keeps its
-     *     {@code vm_pgoff} when it moves, so two neighbours have consecutive ones if they have moved equally far
-     * @param isInherited whether fork has made the {@code anon_vma}. A new VMA cannot share such an {@code anon_vma}
+     * What Linux compares before it merges. A page keeps its {@code vm_pgoff} in an mremap, so neighbours have
+     * consecutive ones if they have moved equally many pages. A new VMA cannot share an {@code anon_vma} that fork has
+     * made.
      */
     private record Origin(int anonVma, int distanceMoved, boolean isInherited) {}
 
-    /**
-     * The origin of each page. The entry of an unmapped page is stale, and is replaced when the page is mapped again.
-     */
+    /** The entry of an unmapped page is stale, and is replaced when the page is mapped again. */
     private final Map<Address, Origin> origins = new HashMap<>();
 
-    /** The number of the {@code anon_vma} that was created last. */
     private int lastAnonVma;
 
     private final MlockHistory mlocks;
@@ -54,7 +41,6 @@ final class VmaOrigins {
         this.mlocks = mlocks;
     }
 
-    /** Updates the origins after an operation that has succeeded. */
     void afterStep(Op op, Machine before) throws UnsupportedByModel {
         switch (op) {
             case Mmap mmap -> afterMmap(mmap, before);
@@ -64,7 +50,6 @@ final class VmaOrigins {
         }
     }
 
-    /** Whether a large folio is mapped across a hidden boundary. */
     boolean hasBoundaryInFolio(Machine m) {
         for (MmId mm : m.mms().keys()) {
             for (Va va : m.mm(mm).ptes().keys()) {
@@ -82,7 +67,6 @@ final class VmaOrigins {
         return page != null && previous != null && m.head(page).equals(m.head(previous));
     }
 
-    /** Whether any process has a hidden boundary. */
     boolean hasHiddenBoundary(Machine m) {
         for (MmId mm : m.mms().keys()) {
             if (m.mm(mm).vmas().keys().stream().anyMatch(va -> isHiddenBoundary(m, mm, va.index()))) {
@@ -92,7 +76,6 @@ final class VmaOrigins {
         return false;
     }
 
-    /** Whether there is a hidden boundary between this page and the previous page. */
     private boolean isHiddenBoundary(Machine m, MmId mm, int va) {
         Vma vma = anonymousVmaAt(m, mm, va);
         return vma != null
@@ -101,7 +84,6 @@ final class VmaOrigins {
                         || mlocks.isLockedOnFault(m, mm, Va.of(va)) != mlocks.isLockedOnFault(m, mm, Va.of(va - 1)));
     }
 
-    /** A new VMA takes the origin of its left or right neighbour if it can, and otherwise gets a new origin. */
     private void afterMmap(Mmap mmap, Machine before) {
         int first = mmap.va().index();
         Origin origin = originSharedWith(mmap, before, first - 1);
@@ -117,8 +99,7 @@ final class VmaOrigins {
     }
 
     /**
-     * Returns the origin of a neighbouring page if the new VMA can share it, or else null. The neighbour's VMA may
-     * differ from the new one only in its protection ({@code find_mergeable_anon_vma}). It must not have been moved or
+     * As in {@code find_mergeable_anon_vma}, the neighbour may differ only in protection, and not be moved or
      * inherited.
      */
     private @Nullable Origin originSharedWith(Mmap mmap, Machine m, int neighbour) {
@@ -134,7 +115,6 @@ final class VmaOrigins {
         return neighbour.equals(newVmaWithSameProtection);
     }
 
-    /** Gives the new range the origin of the old range, and adds the distance between them. */
     private void afterMremap(Mremap mremap, Machine before) throws UnsupportedByModel {
         int from = mremap.va().index();
         int oldLength = mremap.len();

@@ -5,19 +5,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Every argument that a {@link Call} of a test program can have, such as {@code len=4} or {@code prot=ro}.
- * {@link CallType} says which call takes which. A program writes {@code FAIL_NTH} as {@code fail-nth}.
- *
- * <p>Each constant starts with the short help text that users see. What follows gives its values. They are stored as
- * integers, and the first one is the default:
- *
- * <pre>{@code
- * MTE("help")                    // a flag: mte=no or mte=yes
- * PROT("help", "rw ro none rx")  // a choice: prot=rw is 0, prot=ro is 1, and so on
- * LEN("help", 1, 8192)           // a number: len=1 to len=8192
- * }</pre>
- *
- * <p>A program works on one range of addresses, the <em>test range</em>, and on one file, which is a memfd by default.
+ * The arguments of a {@link Call}; {@code FAIL_NTH} is written {@code fail-nth}. After its help text, a constant has
+ * nothing (a flag), the words of a choice, or the bounds of a number. Values are integers, and the first is the
+ * default. A program works on one range of addresses, the test range, and on one file, by default a memfd.
  */
 public enum Arg {
     // The process, and the pages that a call works on.
@@ -34,7 +24,7 @@ public enum Arg {
     DONTUNMAP("MREMAP_DONTUNMAP"),
     PROT("the protection, by default read and write", "rw ro none rx"),
     MTE("PROT_MTE"),
-    /** The values {@code shared} and {@code private} map the program's file. The other two map anonymous memory. */
+    /** {@code shared} and {@code private} map the program's file. The other two map anonymous memory. */
     MAP("anonymous, the file shared or private, or MAP_DROPPABLE", "anon shared private droppable"),
     POPULATE("faults the pages in at once"),
     NORESERVE("MAP_NORESERVE"),
@@ -43,7 +33,7 @@ public enum Arg {
     WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
     BEYOND("the mapping ends past the largest file size"),
 
-    // Reads and writes. A granule is the 16 bytes that share one MTE tag.
+    // Reads and writes.
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
     /** The values from {@link Content#NOISE} on stand for pseudo-random bytes, which do not compress. */
@@ -55,8 +45,8 @@ public enum Arg {
     // userfaultfd.
     MODE("the userfaultfd mode", "missing wp missing+wp minor"),
     /**
-     * Lets {@code uffd.register} name a range that is already registered for write protection (WP), with a mode that
-     * lacks WP. That ends the WP mode. A program must ask for this, because some kernels refuse it.
+     * Lets {@code uffd.register} end the WP mode of a range. A program must ask for this, because some kernels refuse
+     * it.
      */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
@@ -80,8 +70,7 @@ public enum Arg {
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
     /**
-     * An event that comes after a thread has chosen its MTE settings, and before the test looks at them. For example,
-     * {@code mte.state across=fork} tests what becomes of the settings in a fork. The less obvious values are:
+     * An event between a thread's choice of MTE settings and the test's look at them. The less obvious values are:
      *
      * <ul>
      *   <li>{@code switch}: a thread with other settings runs;
@@ -98,10 +87,7 @@ public enum Arg {
     SHOW(
             "what is returned, by default PR_GET_TAGGED_ADDR_CTRL",
             "control regset tco generated-tags initial-tags hwcap async-faults preferred boot-preferred"),
-    /**
-     * How {@code mte.access} touches memory. The thread loads or stores by itself, or it lets the kernel do so:
-     * {@code kernel-load} passes the pointer to write(), and {@code kernel-store} to read().
-     */
+    /** {@code kernel-load} passes the pointer to write(), and {@code kernel-store} to read(). */
     BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
     /** Lets the kernel copy three granules, of which only the middle one can have the wrong tag. */
     AMID("the kernel's access is in the middle of a buffer whose other tags match"),
@@ -138,8 +124,7 @@ public enum Arg {
                     + " or the THP counters of every size",
             "pages process system file each thp"),
     /**
-     * A physical page number. Where an address has no present PTE, {@code observe} reports the flags of this page. So a
-     * test can follow a page after it was unmapped.
+     * {@code observe} reports this frame for an address without a present PTE, so a test can follow an unmapped page.
      */
     PFN("if not 0, the frame that is reported for a page without one", 0, 999_999_999),
     /** How long {@code sleep} sleeps, or how much extra time {@code reclaim} and {@code kswapd} get. */
@@ -149,12 +134,12 @@ public enum Arg {
     /** Makes {@code hibernate} fail, since its image of the memory does not fit on the device. */
     NO_ROOM("the swap device is too small for the image"),
 
-    // The first line of a program, "setup", which holds its settings. A few calls change these later.
+    // The settings of a program's first line, "setup". A few calls change these later.
     PAGES("the size of the test range and of the program's file", 1, 8192),
     /** With {@code below=3}, pages 0 to 2 of the test range are in one page table, and page 3 starts the next. */
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
-    /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
+    /** At address 0, arithmetic on addresses wraps. The range has at most 32 base pages. */
     LOW("the test range starts at address 0"),
     TAGGED("system calls get tagged pointers"),
     /** With {@code large-blocks}, a file system block has 64 KB, which gives the page cache a minimum folio order. */
@@ -163,9 +148,9 @@ public enum Arg {
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
     /**
-     * The swap device. {@code zram} and {@code brd} are synchronous, and {@code loop} is asynchronous. {@code tiny} is
-     * soon full. {@code file} is a swap file. {@code one-slot} is a zram that reuses its only slot, and {@code
-     * zram-backed} is a zram with a backing device.
+     * {@code zram} and {@code brd} are synchronous, and {@code loop} is asynchronous. {@code tiny} is soon full.
+     * {@code file} is a swap file. {@code one-slot} is a zram that reuses its only slot, and {@code zram-backed} is a
+     * zram with a backing device.
      */
     SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot zram-backed"),
     ORDER("the folio order", 0, 13),
@@ -176,66 +161,49 @@ public enum Arg {
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /**
-     * With {@code yes}, the program waits for swap I/O and drains the LRU batches before each call. The kernel can then
-     * be compared with pagetwin's model, where no work outlasts a call. With {@code checked}, each {@code observe}
-     * without {@code view=} also checks that its pages were reclaimed and mlocked correctly.
+     * With {@code yes}, no work outlasts a call, as in the model, so the two can be compared. With {@code checked},
+     * each {@code observe} without {@code view=} also checks that its pages were reclaimed and mlocked correctly.
      */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
                     + " reclaim and mlock",
             "no yes checked"),
     IO_ERRORS("fail-nth also counts swap reads and writes"),
-    /**
-     * The number of CPUs. With 1, the two threads of a {@link #RACE} take turns. With 2, each has its own CPU and TLB,
-     * so the second can run while the first holds a spinlock.
-     */
+    /** With 2, each thread of a race has its own CPU and TLB, so one can run while the other holds a spinlock. */
     CPUS("the second thread of a race has its own CPU", 1, 2),
-    /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
+    /** The kernel's default is to charge its own memory to cgroups. Decided at boot, like {@link #CPUS}. */
     KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
-    /** The memory size, decided at boot. Here "guest" is the machine that runs the kernel under test. */
+    /** The memory of the machine that runs the kernel under test, decided at boot. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
-    /**
-     * The program may make calls and races whose result pagetwin cannot predict. What the program reads is only
-     * compared with what it reads on the base, which is the kernel without the patch under test. The kernel still must
-     * not crash, stall or leak.
-     */
+    /** Allows calls and races whose result pagetwin cannot predict. */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
     /**
-     * By default, an access that userfaultfd catches gets SIGBUS. With the other values, a thread resolves the fault.
-     * It supplies or unprotects the page ({@code fill}), unregisters the page, or registers it in another mode.
+     * By default, a userfault is a SIGBUS. {@code fill} supplies or unprotects the page, and {@code register} changes
+     * its mode.
      */
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
 
-    // The arguments that every call takes: see COMMON.
     /**
-     * The call's n-th allocation fails. If the call then returns an error, it is repeated without injection, and must
-     * complete. Invisible calls are not repeated, and in an unchecked program only fork is.
+     * A call that then returns an error is repeated without injection, and must complete. Invisible calls are not
+     * repeated, and in an unchecked program only fork is.
      */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
-    /** The call must return this error, and change nothing. See {@link Errors}. */
+    /** The call must return this error, and change nothing. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
-    /**
-     * Only for calls that pass an address to the kernel or the CPU ({@link CallType#passesAddress}). The result is not
-     * predicted, but compared with the result on the kernel without the patch.
-     */
+    /** Only for {@link CallType#passesAddress}. The result is not predicted, but compared with the base's. */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
 
-    // Races. The first thread makes the call with race=N. After delay=, a second thread starts on the next N calls.
+    // Races. After delay=, a second thread starts on the race=N calls that follow.
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
     /**
-     * For a call of the second thread, on one CPU. With {@code resume=500}, the call is interrupted after 500 ns, and
-     * the first thread goes on.
+     * On one CPU, {@code resume=500} interrupts a call of the second thread after 500 ns, and the first thread goes on.
      */
     RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
-    /**
-     * For a call of the second thread, on two CPUs. With {@code resume-flush=2}, the first thread goes on in the middle
-     * of this call's second TLB flush.
-     */
     RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
     /** The arguments that every call but the setup takes. */
@@ -265,12 +233,10 @@ public enum Arg {
         this.max = max;
     }
 
-    /** The inverse of {@link #text()}. */
     static Arg named(String text) {
         return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
-    /** The argument's help text. */
     public String meaning() {
         return meaning;
     }
@@ -288,24 +254,18 @@ public enum Arg {
         return words;
     }
 
-    /** The argument's name as a program writes it, such as {@code fail-nth}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** A value as a program writes it: its name, or else its number. */
     public String text(int value) {
         return words.isEmpty() ? Integer.toString(value) : words.get(value);
     }
 
-    /**
-     * The inverse of {@link #text(int)}.
-     *
-     * @throws IllegalArgumentException if the text is no value of this argument
-     */
+    /** @throws IllegalArgumentException if the text is no value of this argument */
     public int parse(String text) {
         boolean isNumber = words.isEmpty() && text.matches("\\d{1,9}");
-        // Any other text that is not among the words gives -1, which is out of range.
+        // Unknown text gives -1, which is out of range.
         int value = isNumber ? Integer.parseInt(text) : words.indexOf(text);
         if (value < min || value > max) {
             String expected = words.isEmpty() ? min + " to " + max : String.join(", ", words);

@@ -11,15 +11,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One system call or memory access of a test program, with its arguments, such as {@code munmap mm=A va=2 len=4}.
- * Immutable.
- *
- * <p>Each {@link Arg} has an integer value, and its least value is its default. A call {@link #has} an argument if the
- * value is not the default. Some values also have names, such as {@code ro} for {@code prot}.
- *
- * <p>{@code mm} is the calling process. {@code va} is the number of the first page, counted from the start of the
- * memory that the program works on. {@code len} is the number of pages. A <em>granule</em> is the part of a page that
- * has one MTE tag.
+ * One call with its arguments, such as {@code munmap mm=A va=2 len=4}. Immutable. {@code va} and {@code len} are in
+ * pages of the test range.
  */
 public final class Call {
     private static final int[] DEFAULTS =
@@ -31,7 +24,6 @@ public final class Call {
 
     private final CallType type;
 
-    /** The value of every {@link Arg}, indexed by its ordinal. */
     private final int[] values;
 
     private Call(CallType type, int[] values) {
@@ -39,16 +31,11 @@ public final class Call {
         this.values = values;
     }
 
-    /** A call whose arguments all have their defaults. */
     public static Call of(CallType type) {
         return new Call(type, DEFAULTS);
     }
 
-    /**
-     * The inverse of {@link #toString()}.
-     *
-     * @throws IllegalArgumentException with what was found and what was expected
-     */
+    /** @throws IllegalArgumentException with what was found and what was expected */
     public static Call parse(String text) {
         String[] words = text.strip().split("\\s+");
         CallType type = CallType.named(words[0]);
@@ -83,7 +70,6 @@ public final class Call {
         return get(arg) != arg.min();
     }
 
-    /** The value of an argument as a program writes it: its name, or else its number. */
     public String valueText(Arg arg) {
         return arg.text(get(arg));
     }
@@ -111,7 +97,6 @@ public final class Call {
         return with(arg, value ? 1 : 0);
     }
 
-    /** A call of another type, with the arguments that both types take. */
     public Call withType(CallType other) {
         Call call = of(other);
         for (Arg arg : other.args()) {
@@ -125,7 +110,7 @@ public final class Call {
         return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
-    /** The rule that says what the kernel must do for this call. All calls with {@code error=} share one rule. */
+    /** All calls with {@code error=} share one rule. */
     Rule rule() {
         return has(Arg.ERROR) ? Errors.RULE : type.rule();
     }
@@ -142,19 +127,14 @@ public final class Call {
         return get(Arg.LEN);
     }
 
-    /**
-     * The first page of a read or write: {@code va=} for an access to memory, and {@code off=} for one to the file.
-     * Such a call takes only one of the two, and the other is 0.
-     */
+    /** {@code va=} or {@code off=}: a read or write takes only one of the two, and the other is 0. */
     public int firstPage() {
         return va() + get(Arg.OFF);
     }
 
     /**
-     * The data or tag that the call writes to a granule of one of its pages. With {@code vary=}, the value
-     * counts up from page to page, or also from granule to granule.
-     *
-     * @param pageIndex counted from the call's first page
+     * With {@code vary=}, the value counts up by page, or also by granule. {@code pageIndex} counts from the call's
+     * first page.
      */
     public int valueWritten(int pageIndex, int granule) {
         boolean writesTags = type.takes(Arg.TAG);
@@ -163,21 +143,17 @@ public final class Call {
             value += pageIndex;
         }
         if (is(Arg.VARY, "by-granule")) {
-            // There are only 16 tags. Without "granule / 16", granules 0, 16, 32 and so on would all get the same tag.
+            // Without "granule / 16", granules 0, 16, 32 and so on would all get the same tag.
             value += granule + granule / Content.TAGS;
         }
         return value % (writesTags ? Content.TAGS : Content.WRITABLE_BYTES);
     }
 
-    /** The pages that the call names. */
     public Range range() {
         return new Range(mm(), va(), len());
     }
 
-    /**
-     * How many pages the program's memory and its file must have for this call. For {@code reclaim}, {@code len=} is an
-     * amount of memory and not a range, so it does not count.
-     */
+    /** For {@code reclaim}, {@code len=} is an amount of memory and not a range, so it does not count. */
     public int pagesNeeded() {
         if (type == CallType.RECLAIM) {
             return 1;
@@ -209,7 +185,6 @@ public final class Call {
                 .collect(Collectors.joining("", type.text(), ""));
     }
 
-    /** The arguments that the text of this call names, in order. */
     public List<Arg> shownArgs() {
         return type.args().stream()
                 .filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg))

@@ -7,21 +7,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every type of call, a system call or a memory access, that a test program can make. {@code pagetwin linux list calls}
- * says what each means.
- *
- * <p>For example, {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_MAPPED_DATA)} says three things:
- *
- * <ul>
- *   <li>The call's name is {@code load}, and its {@link Arg}s are {@code va} and {@code granule}. So a program may
- *       write {@code load va=2 granule=1}.
- *   <li>The {@link Rule} {@code Reads.LOAD} specifies what the call must do.
- *   <li>The call reports the data that it has read at an address. Some other {@link CallFlag}s matter only when two
- *       calls race.
- * </ul>
+ * Every type of call: its name and {@link Arg}s, the {@link Rule} that specifies it, and its {@link CallFlag}s.
+ * {@code pagetwin linux list calls} says what each means.
  */
 public enum CallType {
-    /** The settings with which a program starts. It is written like a call, but is not one of the program's calls. */
+    /** The settings with which a program starts: written like a call, but not one of its calls. */
     SETUP(
             "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
                     + " readahead limit slow-io settled io-errors cpus kmem ram unchecked handler tracking pool",
@@ -123,8 +113,8 @@ public enum CallType {
     FILE_SEAL("file.seal", Rule.UNDEFINED),
     REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
 
-    // These calls are invisible to a process: they may return anything, and must change no data, tag or VMA.
-    // Rule.SPLIT and Images.HIBERNATE extend Rule.INVISIBLE with limits on when a program may make the call.
+    // Invisible calls may return anything, and must change no data, tag or VMA. Rule.SPLIT and Images.HIBERNATE also
+    // limit when a program may make them.
     PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
     PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
     COLD("madvise.cold va len", Rule.INVISIBLE),
@@ -154,7 +144,7 @@ public enum CallType {
     SWAPOFF("swapoff swap", Rule.INVISIBLE),
     HIBERNATE("hibernate no-room", Images.HIBERNATE),
     THP("thp order smaller", Rule.INVISIBLE),
-    /** Turns zswap on or off. The call and its argument have the same name: {@code zswap zswap=yes}. */
+    /** The call and its argument have the same name: {@code zswap zswap=yes}. */
     ZSWAP("zswap zswap", Rule.INVISIBLE),
     TUNE("tune knob", Rule.INVISIBLE),
     FORK_IDLE("fork.idle count", Rule.INVISIBLE),
@@ -183,11 +173,7 @@ public enum CallType {
         this.argsInOrder = List.copyOf(args);
     }
 
-    /**
-     * The inverse of {@link #text()}.
-     *
-     * @throws IllegalArgumentException if there is no such call
-     */
+    /** @throws IllegalArgumentException if there is no such call */
     public static CallType named(String text) {
         return Stream.of(values())
                 .filter(type -> type.text.equals(text))
@@ -200,7 +186,6 @@ public enum CallType {
         return text;
     }
 
-    /** The arguments that the call takes, in the order of {@link Arg}. */
     public List<Arg> args() {
         return argsInOrder;
     }
@@ -209,10 +194,7 @@ public enum CallType {
         return args.contains(arg);
     }
 
-    /**
-     * Whether the call must leave all data, tags and VMAs as they are, and may return anything. Only the comparison
-     * with the unpatched kernel ({@code Compatibility}) then limits its result.
-     */
+    /** An invisible call changes no data, tag or VMA. Only the comparison with the base limits its result. */
     public boolean isInvisibleToProcess() {
         return rule.isInvisible();
     }
@@ -222,23 +204,18 @@ public enum CallType {
         return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS_EMPTY_PAGES);
     }
 
-    /**
-     * Whether the call is a memory access, such as a load or a store. An access changes no VMA. In a race, the values
-     * that an access has read show at which moment it took effect.
-     */
+    /** An access changes no VMA. In a race, the values that it has read show at which moment it took effect. */
     public boolean isMemoryAccess() {
         boolean touchesContents = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
-        // The calls punch, truncate and dma take a granule too, but are no accesses. Their rules give one effect in
-        // advance, a "fixed" effect. What an access does depends on whether it faults and on what it reads.
+        // punch, truncate and dma take a granule too, but are no accesses: their effect is fixed in advance.
         return touchesContents && rule.hasNoFixedEffect();
     }
 
-    /** Whether the call reports data or tags, as {@code field} says. It may read them at an address or in the file. */
+    /** Whether the call reports data or tags, as {@code field} says, from an address or from the file. */
     public boolean reads(Content.Field field) {
         return readsMapped(field) || (readsFile() && field == Content.Field.DATA);
     }
 
-    /** Whether the call is an access that has a file offset, and no data to write. */
     private boolean readsFile() {
         return isMemoryAccess() && takes(Arg.OFF) && !takes(Arg.DATA);
     }
@@ -248,17 +225,13 @@ public enum CallType {
         return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_MAPPED_DATA);
     }
 
-    /**
-     * Whether the access is made by a KVM guest, or on its behalf. Such an access sees tags even in a VMA without
-     * {@code PROT_MTE}.
-     */
+    /** An access by a KVM guest, or on its behalf, sees tags even in a VMA without {@code PROT_MTE}. */
     public boolean isByKvmGuest() {
         return has(CallFlag.BY_GUEST);
     }
 
     /**
-     * Whether the call passes one of the caller's own addresses to the kernel or the CPU. The address of a guest or of
-     * another task does not count, nor does the range that {@code observe} reports on.
+     * Only the caller's own addresses count: not those of a guest or another task, nor the range of {@code observe}.
      */
     public boolean passesAddress() {
         boolean ofAnotherTask = isByKvmGuest() || this == COREDUMP || text.startsWith("ptrace.");

@@ -5,7 +5,6 @@ import java.util.Map;
 
 /** The names of Linux's error numbers on arm64. */
 public final class Errno {
-    /** The names of the error numbers from 1 on. */
     private static final List<String> CONSECUTIVE_NAMES =
             List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
                             + " EAGAIN ENOMEM EACCES EFAULT ENOTBLK EBUSY EEXIST EXDEV ENODEV ENOTDIR EISDIR EINVAL ENFILE"
@@ -28,7 +27,6 @@ public final class Errno {
 
     private Errno() {}
 
-    /** The names of the numbers from 1 on, as far as they have no gap. */
     public static List<String> commonNames() {
         return CONSECUTIVE_NAMES;
     }
@@ -40,12 +38,10 @@ public final class Errno {
                 : HIGHER_NAMES.getOrDefault(-result, Long.toString(result));
     }
 
-    /** The inverse of {@link #text}, for one of the {@link #commonNames} names. */
     public static long resultOfName(String name) {
         return -1L - CONSECUTIVE_NAMES.indexOf(name);
     }
 
-    /** Whether {@link #text} gives this name to an error. */
     public static boolean isName(String name) {
         return CONSECUTIVE_NAMES.contains(name) || HIGHER_NAMES.containsValue(name);
     }

@@ -5,17 +5,11 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Specifies the errors that the man pages document, such as EINVAL for {@code MADV_DONTNEED} on a locked VMA.
- *
- * <p>A test program marks a call that must fail with an argument such as {@code error=EINVAL}. This class covers only
- * calls that the kernel refuses at their first page. Such a call must change nothing. If the kernel refuses a call at a
- * later page, it may have changed some pages already, so the specification predicts nothing about that call.
+ * The errors that the man pages document, for calls with {@code error=}. Covers only a refusal at the first page, which
+ * must change nothing. After a later one, some pages may have changed, so nothing is predicted.
  */
 public final class Errors {
-    /**
-     * The rule of a call with {@code error=}. The rule applies if the call names the documented error, and no
-     * allocation failure is injected. The call must then return that error.
-     */
+    /** Applies if the call names the documented error, and no allocation failure is injected. */
     static final Rule RULE = Rule.checkingObservation(
                     (memory, call) -> call.valueText(Arg.ERROR).equals(documentedError(memory, call)),
                     (memory, call, seen) ->
@@ -24,13 +18,11 @@ public final class Errors {
 
     private Errors() {}
 
-    /** Returns the call with {@code error=} set to its documented error in this state, or to {@code none}. */
     public static Call withDocumentedError(Memory memory, Call call) {
         String error = ExecutorLimits.hasValidArguments(memory, call) ? documentedError(memory, call) : null;
         return call.with(Arg.ERROR, error == null ? "none" : error);
     }
 
-    /** The name of the error with which a call must fail in this state, or null. */
     private static @Nullable String documentedError(Memory memory, Call call) {
         Vma firstVma = memory.vma(call.mm(), call.va());
         return switch (call.type()) {
@@ -50,14 +42,10 @@ public final class Errors {
         };
     }
 
-    /**
-     * Whether an mmap asks for {@code PROT_MTE} on a disk file, and its refusal is sure to change nothing. The range
-     * must be unmapped for that, since a refused {@code MAP_FIXED} may still unmap what was there.
-     */
+    /** The range must be unmapped, since a refused {@code MAP_FIXED} may still unmap what was there. */
     private static boolean mapsDiskFileWithMte(Memory memory, Call call) {
         return call.has(Arg.MTE)
                 && memory.mapsDiskFile(Mappings.firstVmaOf(call))
-                // The specification can predict an mmap with these arguments.
                 && Mappings.MMAP.specificationCovers().test(memory, call)
                 // With wide=yes the mapping would go on for 4 GiB, beyond the range that the next line checks.
                 && !call.has(Arg.WIDE)
@@ -84,7 +72,6 @@ public final class Errors {
         return errorIf(nextVma.mapped(), "ENOMEM");
     }
 
-    /** The error of {@code MADV_REMOVE}. */
     private static @Nullable String removalError(Vma firstVma) {
         if (firstVma.has(Flag.LOCKED) || firstVma.anonymous()) {
             return "EINVAL";

@@ -9,40 +9,25 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the executor can run a test program's settings, and the arguments of its calls. The executor is the
- * program that makes the calls on a real kernel. These restrictions are its own, and do not come from Linux.
- *
- * <p>The settings are the arguments of the program's first line, {@code setup}. Normally a program may make a call only
- * if the call is <em>defined</em>, which means that the specification predicts what it does. The setting
- * {@code unchecked=yes} allows most undefined calls too.
- *
- * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#specificationCovers} those on a single type of
- * call.
+ * The executor's own restrictions, not Linux's, on a program's settings and arguments. {@link RaceLimits} has those on
+ * races, and {@link Rule#specificationCovers} those on a single type of call.
  */
 public final class ExecutorLimits {
-    /**
-     * With {@code low=yes}, the pages under test start at address 0, and there may be at most this many. More pages of
-     * 64K would reach the executor's own code.
-     */
+    /** With {@code low=yes}, more pages of 64K would reach the executor's own code. */
     private static final int MAX_LOW_PAGES = 32;
 
-    /** The least value of {@code origin=}. With {@code origin=N}, the file's pages under test lie around byte 2^N. */
+    /** With {@code origin=N}, the file's pages under test lie around byte 2^N. */
     private static final int MIN_ORIGIN = 31;
 
-    /**
-     * Calls that must be defined even with {@code unchecked=yes}. The calls in
-     * {@link RaceLimits#NEVER_RACED_OR_KILLED} must be defined too.
-     */
+    /** Calls that must be defined even with {@code unchecked=yes}, as must {@link RaceLimits#NEVER_RACED_OR_KILLED}. */
     private static final Set<CallType> ONLY_WHERE_DEFINED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
     private ExecutorLimits() {}
 
-    /** Whether the settings go together. If they do not, the program can make no call. */
     public static boolean isConsistentSetup(Call setup) {
         return describeSetupConflict(setup) == null;
     }
 
-    /** Says why no program can have these settings; null if they go together. */
     public static @Nullable String describeSetupConflict(Call setup) {
         if (!setup.has(Arg.UNCHECKED)) {
             for (Arg arg : List.of(Arg.HANDLER, Arg.POOL)) {
@@ -66,9 +51,6 @@ public final class ExecutorLimits {
         return clashWithFile != null ? clashWithFile : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
     }
 
-    /**
-     * The message for the first of the {@code excluded} settings that is used together with {@code setting}, or null.
-     */
     private static @Nullable String firstClash(Call setup, Arg setting, List<Arg> excluded) {
         for (Arg other : excluded) {
             if (setup.has(setting) && setup.has(other)) {
@@ -83,22 +65,19 @@ public final class ExecutorLimits {
         return arg.text() + "=" + setup.valueText(arg);
     }
 
-    /** Whether the calling process exists, and the arguments are within their bounds. */
     static boolean hasValidArguments(Memory memory, Call call) {
         for (Arg arg : call.type().args()) {
             if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
                 return false;
             }
         }
-        // A tag on an address is allowed only in an unchecked program, and only if the call passes an address.
         if (call.tagsAddress() && !(memory.isUnchecked() && call.type().passesAddress())) {
             return false;
         }
-        // to-tag= puts a tag on the destination address, to=, so the call must have a destination.
         if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
             return false;
         }
-        // A wide mapping is 4 GiB long. It does not fit at address 0, and is too large to populate.
+        // A wide mapping is 4 GiB long: it does not fit at address 0, and is too large to populate.
         if (call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE))) {
             return false;
         }
@@ -108,7 +87,6 @@ public final class ExecutorLimits {
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }
 
-    /** Whether a call may be made although the specification does not say what it does in this state. */
     static boolean allowsUndefinedCall(Memory memory, Call call) {
         return memory.isUnchecked()
                 && hasValidArguments(memory, call)

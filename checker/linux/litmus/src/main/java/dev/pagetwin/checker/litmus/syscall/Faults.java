@@ -16,11 +16,8 @@ final class Faults {
     private Faults() {}
 
     /**
-     * Checks how the access to the i-th page of a call has ended, and returns whether the access has reached the page.
-     * An access that fails only its tag check has reached the page.
+     * Returns whether the access has reached the call's i-th page, as one that fails only its tag check has.
      *
-     * @param access {@code READ} or {@code WRITE}
-     * @param seen what the call has observed on the real kernel
      * @throws Violation if the observed fault, or its absence, is not allowed
      */
     static boolean judgeAccessTookPlace(Memory memory, Call call, int i, Flag access, Observation seen)
@@ -47,10 +44,7 @@ final class Faults {
         return fault == Fault.NONE || fault == Fault.TAG_CHECK;
     }
 
-    /**
-     * Whether the access may raise a userfault. Programs without {@code handler=} enable {@code UFFD_FEATURE_SIGBUS},
-     * so they see a userfault as a SIGBUS.
-     */
+    /** Programs without {@code handler=} enable {@code UFFD_FEATURE_SIGBUS}, so they see a userfault as a SIGBUS. */
     private static boolean mayUserfault(Memory memory, Page page, Flag access) {
         Vma vma = page.vma();
         if (vma.has(Flag.UFFD_MINOR) || (vma.has(Flag.UFFD_MISSING) && mayBeMissing(memory, page))) {
@@ -61,10 +55,7 @@ final class Faults {
                 && Sets.any(page.values(), PageValue::writeProtected);
     }
 
-    /**
-     * Whether the page may be unpopulated. The specification keeps a set of possible contents for each page. If one of
-     * them is all zeros, the kernel is free to leave the page unpopulated. Any other page must exist.
-     */
+    /** If a page may be all zeros, the kernel is free to leave it unpopulated. Any other page must exist. */
     static boolean mayBeMissing(Memory memory, Page page) {
         return Sets.any(
                 page.valuesAfterPossibleReclaim(),

@@ -7,10 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.stream.Stream;
 
-/**
- * The {@link Rule}s of the calls that write an image of memory: a process's core file, and the machine's hibernation
- * image. Both images hold the tags beside the data.
- */
+/** The {@link Rule}s of a core file and a hibernation image, which both hold tags beside the data. */
 final class Images {
 
     /**
@@ -29,7 +26,7 @@ final class Images {
 
     private Images() {}
 
-    /** Whether a VMA is in the core file. A dump does not wait for userfaults, and leaves out {@code MAP_DROPPABLE}. */
+    /** A dump does not wait for userfaults, and leaves out {@code MAP_DROPPABLE}. */
     private static boolean isDumped(Vma vma) {
         return vma.permits(Flag.READ) && !vma.hasUserfaultfd() && !vma.has(Flag.DROPPABLE);
     }
@@ -40,8 +37,7 @@ final class Images {
         for (int i = 0; i < call.len(); i++) {
             if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
                 Content content = seen.pages().get(i).content();
-                // A page that cannot be faulted in becomes a hole in the file (get_dump_page). So if a fault may
-                // fail, what may be a hole is not judged.
+                // A page that cannot be faulted in becomes a hole (get_dump_page), so a possible hole is not judged.
                 Field[] comparedFields = Stream.of(Field.values())
                         .filter(field -> !seen.mayFail() || !mayBeHole(before, content, field))
                         .toArray(Field[]::new);

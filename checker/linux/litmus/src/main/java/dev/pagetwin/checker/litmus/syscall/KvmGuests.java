@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.litmus.syscall;
 
 /**
- * The {@link Rule}s of the accesses by a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the test range of the
- * calling process. They behave like the process's own accesses, except that every page has tags, even without
- * {@code PROT_MTE} ({@code user_mem_abort}).
+ * The {@link Rule}s of a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the test range. Its accesses are like
+ * the process's own, but every page has tags, even without {@code PROT_MTE} ({@code user_mem_abort}).
  */
 final class KvmGuests {
     /** {@code ldg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} from it. */
@@ -12,10 +11,7 @@ final class KvmGuests {
     /** A store or {@code stg} in the guest. */
     static final Rule WRITE = Writes.STORE.definedOnlyIf(KvmGuests::setupAllowsGuest);
 
-    /**
-     * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. KVM refuses it while dirty logging is on, since the log would
-     * miss the write.
-     */
+    /** {@code KVM_ARM_MTE_COPY_TAGS} to the guest. KVM refuses it during dirty logging, since the log would miss it. */
     static final Rule POKE =
             Rule.checkingObservation(Rule.ALWAYS, KvmGuests::poke).definedOnlyIf(KvmGuests::setupAllowsGuest);
 
@@ -47,9 +43,7 @@ final class KvmGuests {
         return call.has(Arg.LOG) ? memory : WRITE.judge().apply(memory, call, seen);
     }
 
-    /**
-     * A guest cannot use a range at address 0. KVM also refuses a memory slot on a disk file, which cannot have tags.
-     */
+    /** A guest cannot use address 0. KVM refuses a memory slot on a disk file, which cannot have tags. */
     private static boolean setupAllowsGuest(Memory memory, Call call) {
         return !memory.setup().has(Arg.LOW) && !memory.hasDiskFile();
     }

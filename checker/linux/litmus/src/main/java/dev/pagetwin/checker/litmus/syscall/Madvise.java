@@ -7,14 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/**
- * The {@link Rule}s of the madvise(2) calls whose effect a process can notice ({@code madvise_vma_behavior}).
- *
- * <p>Each rule is built from two functions. The first says which VMAs accept the advice, and the second how the advice
- * changes a page. {@code withPrecondition} adds a condition that Linux requires, and {@code definedOnlyIf} a condition
- * without which this specification does not predict the call. Flags are kept for each page, so {@code page.with} sets
- * or clears a flag of the VMA or PTE at that page.
- */
+/** The {@link Rule}s of the madvise(2) calls whose effect a process can notice ({@code madvise_vma_behavior}). */
 final class Madvise {
 
     /** Zaps the range, unless it is locked. Anonymous pages then read as zero, data and tags. */
@@ -24,8 +17,8 @@ final class Madvise {
     static final Rule DONTNEED_LOCKED = ruleOfAdvice(_ -> true, Page::zapped);
 
     /**
-     * Until the next write, reclaim may discard the page, with its data and its tags. That affects only this process.
-     * The process can then no longer be sure that it maps a page that it has pinned, so {@code PINNED} is cleared.
+     * Until the next write, reclaim may discard the page with its tags, for this process only. So {@code PINNED} is
+     * cleared.
      */
     static final Rule FREE = ruleOfAdvice(
                     vma -> vma.anonymous() && !vma.has(Flag.LOCKED),
@@ -36,7 +29,6 @@ final class Madvise {
     /** A child gets a hole in place of the range. */
     static final Rule DONTFORK = ruleOfAdvice(_ -> true, page -> page.with(Flag.DONTFORK, true));
 
-    /** Undoes {@link #DONTFORK}. */
     static final Rule DOFORK =
             ruleOfAdvice(_ -> true, page -> page.with(Flag.DONTFORK, false)).withPrecondition(Rule::isNotHugetlb);
 
@@ -44,7 +36,7 @@ final class Madvise {
     static final Rule WIPEONFORK = ruleOfAdvice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true))
             .withPrecondition(Rule::isNotHugetlb);
 
-    /** Undoes {@link #WIPEONFORK}. A {@code MAP_DROPPABLE} mapping refuses this advice, since it is always wiped. */
+    /** A {@code MAP_DROPPABLE} mapping refuses this advice, since it is always wiped. */
     static final Rule KEEPONFORK =
             ruleOfAdvice(vma -> !vma.has(Flag.DROPPABLE), page -> page.with(Flag.WIPEONFORK, false));
 
@@ -60,12 +52,7 @@ final class Madvise {
 
     private Madvise() {}
 
-    /**
-     * Builds the rule of one advice. Like madvise, the rule skips unmapped pages, and expects ENOMEM if there were any.
-     *
-     * @param accepted the VMAs that take the advice
-     * @param change the effect on each mapped page
-     */
+    /** Like madvise, the rule skips unmapped pages, and expects ENOMEM if there were any. */
     private static Rule ruleOfAdvice(Predicate<Vma> accepted, UnaryOperator<Page> change) {
         return new Rule(
                 /* precondition= */ Rule.everyVma(vma -> !vma.mapped() || accepted.test(vma)),

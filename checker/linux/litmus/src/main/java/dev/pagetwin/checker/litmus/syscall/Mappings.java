@@ -8,21 +8,14 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * The {@link Rule}s of the calls that create, change, move and remove VMAs: mmap, munmap, mprotect and mremap.
- *
- * <p>A rule has a precondition ({@code accepts...}), which says whether Linux accepts the call, and an effect. Some
- * accepted calls are excluded with {@code definedOnlyIf}. Either this specification cannot predict their result, or the
- * executor (the program that makes the calls on a real kernel) cannot make them.
- *
- * <p>A test program works on {@code memory.pages()} pages, the <em>test range</em>. A {@link Vma} holds the attributes
- * of a single page, and a <em>hole</em> is an unmapped page.
+ * The {@link Rule}s of mmap, munmap, mprotect and mremap. {@code accepts...} says whether Linux accepts a call, and
+ * {@code definedOnlyIf} excludes those that the specification cannot predict, or the executor cannot make.
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
     static final Rule MMAP =
             Rule.succeedingWithEffect(Mappings::acceptsMmap, Mappings::map).definedOnlyIf(Mappings::canPredictMmap);
 
-    /** Makes the range a hole, whatever was mapped there. */
     static final Rule MUNMAP = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(_ -> Page.HOLE));
 
     /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
@@ -43,8 +36,8 @@ final class Mappings {
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
-     * Moves a {@code wide=yes} VMA, from the call's address to its end, far away and back again. So nothing changes for
-     * the process, but the kernel moves whole page tables ({@code move_normal_pud}).
+     * Moves a {@code wide=yes} VMA far away and back, so that the kernel moves whole page tables
+     * ({@code move_normal_pud}).
      */
     static final Rule MREMAP_FAR = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.NO_EFFECT)
             .definedOnlyIf(Rule::hasNoInjectedFailure)
@@ -62,8 +55,7 @@ final class Mappings {
 
     private static boolean canPredictMmap(Memory memory, Call call) {
         boolean isAnonymousWithOffset = !firstVmaOf(call).fileBacked() && call.has(Arg.OFF);
-        // With wide=yes, the mapping goes on for 4 GiB after the call's pages. That extra part must lie wholly outside
-        // the test range.
+        // With wide=yes, the mapping goes on for 4 GiB, which must lie wholly outside the test range.
         boolean widePartOverlapsTestRange = call.has(Arg.WIDE) && call.range().end() != memory.pages();
         boolean hasUnspecifiedFlag = call.has(Arg.GROWSDOWN) || call.has(Arg.BEYOND) || call.has(Arg.DEVICE);
         return !isAnonymousWithOffset && !widePartOverlapsTestRange && !hasUnspecifiedFlag;
@@ -74,7 +66,6 @@ final class Mappings {
         return memory.withPages(call.range(), i -> Page.fresh(first.pagesFurtherOn(i)));
     }
 
-    /** The attributes of the first page that an mmap call creates. */
     static Vma firstVmaOf(Call call) {
         Backing backing;
         if (call.is(Arg.MAP, "shared")) {
@@ -100,7 +91,6 @@ final class Mappings {
         return memory.withEachPageChanged(call.range(), page -> new Page(protect(page.vma(), call), page.values()));
     }
 
-    /** Applies a call's {@code prot=} and {@code mte=} to a VMA. */
     private static Vma protect(Vma vma, Call call) {
         return vma.with(Flag.READ, !call.is(Arg.PROT, "none"))
                 .with(Flag.WRITE, call.is(Arg.PROT, "rw"))
@@ -154,8 +144,7 @@ final class Mappings {
         if (growsPastEndOfFile) {
             return false;
         }
-        // FAIL_NTH injects an allocation failure. If the call then fails, the executor repeats it. The repetition goes
-        // wrong if the first attempt has moved only some pages, and has left the source mapped.
+        // The executor repeats a failed call. That goes wrong if the first attempt has moved only some pages.
         if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
             return false;
         }
@@ -163,13 +152,11 @@ final class Mappings {
         if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !isInPlace(call)) {
             return false;
         }
-        // MREMAP_DONTUNMAP unlocks the whole source VMA. We cannot tell whether the kernel has merged a locked
-        // neighbour into that VMA.
+        // MREMAP_DONTUNMAP unlocks the whole source VMA, into which the kernel may have merged a locked neighbour.
         if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && hasLockedNeighbour(memory, call)) {
             return false;
         }
-        // If source and destination overlap, the executor moves the pages to a free address first, and then on to the
-        // destination. Only a plain move, which may also shrink, is covered then.
+        // With an overlap, the executor moves through a free address, which covers only a plain or shrinking move.
         boolean needsTwoMoves = !isInPlace(call) && call.range().overlaps(call.destination());
         boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
         return !needsTwoMoves || isPlainMove;
@@ -188,7 +175,6 @@ final class Mappings {
 
     private static Memory remap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
-        // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> resultPage =
                 i -> i < call.len() ? memory.pageAt(call.mm(), call.va() + i) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
@@ -200,7 +186,7 @@ final class Mappings {
                 call.destination(), i -> resultPage.apply(i).unregistered());
     }
 
-    /** The source of a move is unmapped. With {@code MREMAP_DONTUNMAP} it stays mapped, but is emptied and unlocked. */
+    /** With {@code MREMAP_DONTUNMAP} the source stays mapped, but is emptied and unlocked. */
     private static Page leftBehindByMove(Page source, Call mremap) {
         if (!mremap.has(Arg.DONTUNMAP)) {
             return Page.HOLE;

@@ -16,26 +16,13 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a test program can see of memory: the pages of each of its processes, and the pages of its one file. Immutable.
- * This is the state of the system call specification, which says what whole calls may return. It is separate from the
- * module {@code spec}, which models the steps inside the kernel.
- *
- * <p>The state holds a <em>set</em> of possible contents for each page, since Linux often has a choice: after
- * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
- * call computes the next state with the methods of this class.
- *
- * <p>A {@link Content} is the data and tags of one page. For each page of the file, the state has a set of contents.
- * For each {@link Page} of a process, it has a VMA and a set of {@link PageValue}s. Such a value is either a content of
- * the process's own, or says "look in the file". For example, a private mapping of the file begins with {look in the
- * file}. After a store of 7 it has {own content 7}.
- *
- * <p>{@code mm} is the number of a process, and {@code va} is the number of a page in the address range under test.
+ * What a program can see of memory: the state of the specification of whole system calls, which is separate from the
+ * module {@code spec}. Immutable. Linux often has a choice, as after {@code MADV_FREE}, so each page has a set of
+ * possible contents, which a read narrows.
  */
 public final class Memory {
-    /** The most processes that a program has at a time. */
     public static final int PROCESSES = Arg.MM.max() + 1;
 
-    /** The program's settings, which never change. They are written like a call, in the program's first line. */
     private final Call setup;
 
     /** The pages of each process; empty for a process that does not exist. */
@@ -62,25 +49,21 @@ public final class Memory {
         return setup;
     }
 
-    /** The number of pages in the address range under test. The file has the same number. */
+    /** The size of the test range, and of the file. */
     public int pages() {
         return file.size();
     }
 
-    /** Whether each page of the program is a hugetlb page. */
     public boolean usesHugetlb() {
         return setup.has(Arg.HUGETLB);
     }
 
-    /**
-     * Whether the program is unchecked ({@link Arg#UNCHECKED}). Such a program may make calls that the specification
-     * does not define, so the VMAs in this state are only a guess.
-     */
+    /** An unchecked program may make undefined calls, so the VMAs in this state are only a guess. */
     public boolean isUnchecked() {
         return setup.has(Arg.UNCHECKED);
     }
 
-    /** Whether the program's file is on a disk. Every value of {@code file=} but the default, memfd, is. */
+    /** Every value of {@code file=} but the default, memfd, is on a disk. */
     boolean hasDiskFile() {
         return setup.has(Arg.FILE);
     }
@@ -89,14 +72,10 @@ public final class Memory {
         return vma.fileBacked() && hasDiskFile();
     }
 
-    /**
-     * Whether the specification says what this call does in this state. That depends on the settings, the processes and
-     * their VMAs, but not on the contents of pages.
-     */
+    /** Whether the specification says what this call does here. That does not depend on the contents of pages. */
     public boolean defines(Call call) {
         Rule rule = call.rule();
         return ExecutorLimits.hasValidArguments(this, call)
-                // The conditions that Linux sets, and then those that the specification adds.
                 && rule.precondition().test(this, call)
                 && rule.specificationCovers().test(this, call);
     }
@@ -115,7 +94,6 @@ public final class Memory {
         return processes.get(mm).get(va);
     }
 
-    /** The first page of a range. */
     Page firstPageOf(Range range) {
         return pageAt(range.mm(), range.va());
     }
@@ -124,7 +102,6 @@ public final class Memory {
         return processes.get(mm);
     }
 
-    /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
     public Set<Content> possibleContents(int mm, int va) {
         Page page = pageAt(mm, va);
         // Reclaim may discard a page at any time after MADV_FREE, or in a MAP_DROPPABLE mapping.
@@ -137,7 +114,6 @@ public final class Memory {
         return ownContent == null ? fileContents(vma.offset()) : Set.of(ownContent);
     }
 
-    /** Whether the VMA of every page in a range passes the test. */
     boolean allVmasMatch(Range range, Predicate<Vma> test) {
         for (int va = range.va(); va < range.end(); va++) {
             if (!test.test(vma(range.mm(), va))) {
@@ -156,7 +132,6 @@ public final class Memory {
         return withProcess(range.mm(), replaced(pagesOfProcess(range.mm()), range.va(), range.len(), page));
     }
 
-    /** This state with a change applied to each page of a range. */
     Memory withEachPageChanged(Range range, UnaryOperator<Page> change) {
         return withPages(range, i -> change.apply(pageAt(range.mm(), range.va() + i)));
     }
@@ -167,15 +142,10 @@ public final class Memory {
 
     // ---- the file
 
-    /** The contents that one page of the file may have. */
     Set<Content> fileContents(int offset) {
         return file.get(offset);
     }
 
-    /**
-     * This state with a change applied to every page, in any process, that maps one of the {@code len} pages of the
-     * file from {@code offset} on.
-     */
     Memory withFileMappingsChanged(int offset, int len, UnaryOperator<Page> change) {
         UnaryOperator<Page> changeIfAffected = page -> mapsFileRange(page, offset, len) ? change.apply(page) : page;
         Memory memory = this;
@@ -190,16 +160,11 @@ public final class Memory {
         return vma.fileBacked() && vma.offset() >= offset && vma.offset() < offset + len;
     }
 
-    /** This state with other possible contents for some pages of the file. The pages of processes stay as they are. */
     Memory withFileContents(int offset, int len, UnaryOperator<Set<Content>> change) {
         return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(fileContents(offset + i))));
     }
 
-    /**
-     * This state after a write to {@code len} pages of the file. As in POSIX, a private mapping may or may not see the
-     * write, since the kernel may have copied the page for that mapping earlier. For example, if the write changes 3 to
-     * 5, a private mapping goes from {look in the file} to {look in the file, own content 3}.
-     */
+    /** As in POSIX, a private mapping may or may not see the write, since the kernel may have copied the page. */
     Memory afterFileWrite(int offset, int len, UnaryOperator<Content> change) {
         Memory withPossibleCopies = withFileMappingsChanged(offset, len, this::possiblyCopied);
         return withPossibleCopies.withFileContents(offset, len, contents -> Sets.map(contents, change));
@@ -221,7 +186,6 @@ public final class Memory {
 
     // ---- two states
 
-    /** Whether two states have the same processes, each with the same VMAs. */
     boolean hasSameVmas(Memory other) {
         for (int mm = 0; mm < PROCESSES; mm++) {
             if (isAlive(mm) != other.isAlive(mm)) {
@@ -236,10 +200,7 @@ public final class Memory {
         return true;
     }
 
-    /**
-     * Merges two states that have the same VMAs, for when either state may be the true one. Each page gets the union of
-     * its possible contents.
-     */
+    /** For two states with the same VMAs, either of which may be the true one. */
     Memory unionWith(Memory other) {
         List<Set<Content>> mergedFile =
                 replaced(file, /* first= */ 0, pages(), i -> Sets.union(fileContents(i), other.fileContents(i)));
@@ -258,7 +219,6 @@ public final class Memory {
         return merged;
     }
 
-    /** Returns a copy of a list with {@code count} elements from {@code first} on replaced. */
     private static <T> List<T> replaced(List<T> list, int first, int count, IntFunction<T> element) {
         List<T> copy = new ArrayList<>(list);
         for (int i = 0; i < count; i++) {

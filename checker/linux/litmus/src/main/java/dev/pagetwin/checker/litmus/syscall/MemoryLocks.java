@@ -9,7 +9,6 @@ final class MemoryLocks {
     static final Rule MLOCK =
             new Rule(Rule.everyVma(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
 
-    /** Clears {@code VM_LOCKED}. */
     static final Rule MUNLOCK = Rule.succeedingWithEffect(
             Rule.everyVma(Vma::mapped), Rule.changingEachPage(page -> page.with(Flag.LOCKED, false)));
 
@@ -39,7 +38,6 @@ final class MemoryLocks {
                         Flag.LOCKED, !memory.usesHugetlb() && !page.vma().has(Flag.DROPPABLE)));
     }
 
-    /** Whether every page of the range can be faulted in, so that mlock must return 0. */
     private static boolean canFaultIn(Memory memory, Call call) {
         return memory.allVmasMatch(call.range(), vma -> vma.permits(Flag.READ) && !vma.hasUserfaultfd());
     }

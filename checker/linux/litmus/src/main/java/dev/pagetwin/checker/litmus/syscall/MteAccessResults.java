@@ -5,24 +5,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the right result of the call {@code mte.access} for {@link ThreadAbi}, and puts results into words.
- *
- * <p>In that call, a thread first applies MTE settings. Then comes an event that may change the settings, such as a
- * fork, an exec or a signal. Finally the thread makes one access through a pointer with a given tag. The result has a
- * bit for each {@link Effect} of that access.
- *
- * <p>For example, a load with a wrong tag and {@code checks=sync} must give {@code SEGV_MTESERR + SI_ADDR}: a
- * synchronous tag check fault, with the address in {@code si_addr}.
+ * The right result of {@code mte.access}, in which a thread applies MTE settings, meets an event, and makes one access
+ * through a tagged pointer. The result has a bit for each {@link Effect}.
  */
 final class MteAccessResults {
     private static final String NO_CHECK = "none";
 
     private MteAccessResults() {}
 
-    /** The right result of the call. */
     static long expected(Call call) {
         Call settings = MteStateResults.settingsAfterEvent(call);
-        // One of load, store, kernel-load and kernel-store.
         String accessKind = call.valueText(Arg.BY);
         // A pointer with the right tag passes every check, which is the same as no check.
         boolean hasRightTag = call.get(Arg.TAG) == ThreadAbi.MEMORY_TAG;
@@ -49,8 +41,8 @@ final class MteAccessResults {
     }
 
     /**
-     * The right result if the kernel accesses the thread's buffer, in read() or write(). Linux documents tag checks in
-     * such accesses only as a best effort. We still require them here, since these two calls simply copy the buffer.
+     * Linux documents tag checks in kernel accesses only as a best effort. We still require them, since read() and
+     * write() simply copy the buffer.
      */
     private static long ofKernelAccess(Call call, Call settings, String mode) {
         // The kernel accepts a tagged pointer only from a thread that has enabled the tagged address ABI.
@@ -76,7 +68,6 @@ final class MteAccessResults {
         return ThreadAbi.bits(Effect.ACCESS);
     }
 
-    /** Decodes a result of {@code mte.access}, which may be an error. */
     static String describe(long result) {
         return result <= 0
                 ? "result " + Errno.text(result)

@@ -4,13 +4,8 @@ import java.util.BitSet;
 import java.util.StringJoiner;
 
 /**
- * Computes the right result of the call {@code mte.state} for {@link ThreadAbi}, and puts results into words.
- *
- * <p>In that call, a thread first applies MTE settings. Then comes the <em>event</em> that {@code across=} names, such
- * as a fork, an exec or a signal handler. Finally the thread returns the value that {@code show=} asks for.
- *
- * <p>For example, {@code mte.state tco=yes across=handler show=tco} must return 0, since a signal handler runs
- * with {@code PSTATE.TCO} clear. When set, that bit turns tag checks off.
+ * The right result of {@code mte.state}, in which a thread applies MTE settings, meets the event of {@code across=},
+ * and returns the value that {@code show=} asks for.
  *
  * <p>The values of {@code show=} are:
  *
@@ -23,8 +18,6 @@ import java.util.StringJoiner;
  *   <li>{@code async-faults}: the number of signals for asynchronous tag check faults
  *   <li>{@code preferred}, {@code boot-preferred}: the CPU's {@code mte_tcf_preferred}, now or at boot
  * </ul>
- *
- * <p>Every argument is an int. {@code call.has(arg)} means that it is not at its default: for a flag, it is "yes".
  */
 final class MteStateResults {
     /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
@@ -51,27 +44,25 @@ final class MteStateResults {
         };
     }
 
-    /** The right result of {@code mte.state}, for the value that its {@code show=} asks for. */
     static long expected(Call call) {
         Call settings = settingsAfterEvent(call);
         return switch (call.valueText(Arg.SHOW)) {
-            // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL. CHECKS is numbered like the TCF
-            // field: none = 0, sync = 1, async = 2, both = 3.
+            // Packed as for PR_SET_TAGGED_ADDR_CTRL. CHECKS is numbered like the TCF field.
             case "control", "regset" ->
                 settings.get(Arg.ENABLE)
                         | settings.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
                         | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
                         | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
             case "tco" -> settings.get(Arg.TCO);
-            // The thread generates random tags, and the result has a bit for each tag that occurred. That must equal
-            // the include mask. With an empty mask only tag 0 occurs, so only bit 0 is set.
+            // A bit for each random tag that occurred, which must equal the include mask. An empty mask gives only tag
+            // 0.
             case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
             // The initial stack and data have no PROT_MTE.
             case "initial-tags" -> 0;
             // HWCAP2_MTE is set.
             case "hwcap" -> 1;
-            // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
-            // PSTATE.TCO is set at that time, hence "call" and not "settings". No other thread may get a signal.
+            // A store through a wrong tag precedes the event, hence "call" and not "settings". It must give exactly one
+            // signal, unless PSTATE.TCO is set, and none to another thread.
             case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
             // The CPU's mte_tcf_preferred, as the call has set it.
             case "preferred" -> call.get(Arg.PREFERRED);
@@ -81,10 +72,7 @@ final class MteStateResults {
         };
     }
 
-    /**
-     * The thread's settings after the event, as the arguments of a {@link Call}. An exec resets them, and a signal
-     * handler runs with {@code PSTATE.TCO} clear.
-     */
+    /** An exec resets the settings, and a signal handler runs with {@code PSTATE.TCO} clear. */
     static Call settingsAfterEvent(Call call) {
         return switch (call.valueText(Arg.ACROSS)) {
             // A call without arguments has the default settings.
@@ -94,7 +82,6 @@ final class MteStateResults {
         };
     }
 
-    /** Decodes a result of {@code mte.state}. */
     static String describe(Call call, long result) {
         return switch (call.valueText(Arg.SHOW)) {
             case "control", "regset" -> describeControl(result);
@@ -103,7 +90,6 @@ final class MteStateResults {
             case "initial-tags" -> result == 0 ? "stack and data without PROT_MTE" : "stack or data with PROT_MTE";
             case "hwcap" -> result == 0 ? "no HWCAP2_MTE" : "HWCAP2_MTE";
             case "async-faults" -> result + " SEGV_MTEAERR";
-            // The values of show= that remain are preferred and boot-preferred.
             default ->
                 result > 0 && result <= Arg.PREFERRED.max()
                         ? "mte_tcf_preferred=" + Arg.PREFERRED.text((int) result)
@@ -111,7 +97,6 @@ final class MteStateResults {
         };
     }
 
-    /** Decodes the result of {@code PR_GET_TAGGED_ADDR_CTRL}. */
     private static String describeControl(long control) {
         StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
         // The largest include mask has all 16 bits set, so it selects the whole field.

@@ -8,17 +8,15 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a process of a test program observed in one call, which is a system call or a memory access.
+ * What a process observed in one call.
  *
  * @param result a negative errno, or else 0 or the value that the call reports, such as a number of pages
  * @param pages for a memory access, one element for each page
- * @param mayFail whether the access is allowed to fail although its VMA permits it, for example after an injected
- *     allocation failure, or in a race with a truncation
+ * @param mayFail whether an access may fail although its VMA permits it, as after an injected failure
  */
 public record Observation(long result, List<Access> pages, boolean mayFail) {
     static final int ENOMEM = 12;
 
-    /** How an access ended. */
     public enum Fault {
         NONE,
         SIGSEGV,
@@ -29,11 +27,7 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
         ERROR
     }
 
-    /**
-     * The access to one page.
-     *
-     * @param content the data and tags that were read. Any part that the call does not read means nothing
-     */
+    /** The access to one page. Any part of {@code content} that the call does not read means nothing. */
     public record Access(Fault fault, Content content) {}
 
     public Observation(long result, List<Access> pages) {
@@ -61,7 +55,6 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
             }
             Content expectedContent = expectedAccess.content();
             Content foundContent = foundAccess.content();
-            // Compare the data, and then the tags.
             for (Field field : Field.values()) {
                 int granule =
                         expectedContent.firstDifferingGranule(foundContent, field, /* first= */ 0, Content.GRANULES);

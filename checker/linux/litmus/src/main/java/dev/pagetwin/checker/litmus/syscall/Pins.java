@@ -6,8 +6,8 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.UnaryOperator;
 
 /**
- * The {@link Rule}s of pinning a page ({@code pin_user_pages}), and of a device's writes to it. A pinned page must stay
- * the one that the process maps, so that the process sees what the device writes.
+ * The {@link Rule}s of {@code pin_user_pages} and of DMA. A pinned page must stay the one that the process maps, so
+ * that the process sees what the device writes.
  */
 final class Pins {
     /** Dirties a page and pins it for writing. A process has one pin; an earlier one ends. */
@@ -23,7 +23,6 @@ final class Pins {
                     (memory, call) -> write(memory, call, Writes.contentChange(call, 0)))
             .definedOnlyIf(Rule.everyVma(vma -> !vma.hasUserfaultfd()));
 
-    /** Drops the process's pin. */
     static final Rule UNPIN = Rule.succeedingWithEffect(Rule.ALWAYS, Pins::unpin);
 
     private Pins() {}

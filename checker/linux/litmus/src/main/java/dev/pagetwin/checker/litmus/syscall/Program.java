@@ -8,12 +8,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A test program: its settings, and the calls of up to three processes in one global order. A call with {@code race=N}
- * runs while a second thread makes the next N calls.
- *
- * @param setup the settings, which are written like a call of type {@link CallType#SETUP}
- */
+/** A test program: its settings, and the calls of up to three processes in one global order. */
 public record Program(Call setup, List<Call> calls) {
     /** Stands for a call's index where there is no such call. */
     public static final int NO_CALL = -1;
@@ -23,7 +18,7 @@ public record Program(Call setup, List<Call> calls) {
     }
 
     /**
-     * Parses a setup and calls, separated by line breaks or semicolons.
+     * A setup and calls, separated by line breaks or semicolons.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
@@ -36,13 +31,12 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(parsed.get(0), parsed.subList(1, parsed.size()));
     }
 
-    /** The inverse of {@link #steps()}. */
     public static Program of(Call setup, List<Step> steps) {
         return new Program(
                 setup, steps.stream().flatMap(step -> step.calls().stream()).toList());
     }
 
-    /** The calls as steps. A step is a single call, or all calls of one race. */
+    /** A step is a single call, or all calls of one race. */
     public List<Step> steps() {
         List<Step> steps = new ArrayList<>();
         int first = 0;
@@ -56,9 +50,7 @@ public record Program(Call setup, List<Call> calls) {
     }
 
     /**
-     * Returns this program without its undefined calls. A call is undefined if the specification cannot predict what it
-     * does in the state before it. If a whole race is undefined, its calls are made one after the other instead, and
-     * each is kept if it is defined then. An unchecked program keeps the undefined calls that it may make.
+     * An undefined race becomes its calls in sequence. An unchecked program keeps the undefined calls that it may make.
      */
     public Program withoutUndefinedCalls() {
         List<Call> kept = new ArrayList<>();
@@ -66,13 +58,12 @@ public record Program(Call setup, List<Call> calls) {
         Deque<Step> steps = new ArrayDeque<>(steps());
         while (!steps.isEmpty()) {
             Step step = steps.removeFirst();
-            // The state after the step, or null if the step is undefined.
             Memory after = step.predictVmas(memory);
             if (after != null) {
                 kept.addAll(step.calls());
                 memory = after;
             } else if (step.first().has(Arg.RACE)) {
-                // Put the race's calls back as single steps. Going backwards keeps them in their order.
+                // Going backwards keeps them in their order.
                 for (int i = step.calls().size() - 1; i >= 0; i--) {
                     steps.addFirst(
                             new Step(step.calls().get(i).with(Arg.RACE, 0).with(Arg.DELAY, 0)));
@@ -82,29 +73,24 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(setup, kept);
     }
 
-    /** This program with one call, counted from 0, changed. */
     public Program with(int index, UnaryOperator<Call> change) {
         List<Call> changed = new ArrayList<>(calls);
         changed.set(index, change.apply(calls.get(index)));
         return new Program(setup, changed);
     }
 
-    /** This program with each call changed. */
     public Program map(UnaryOperator<Call> change) {
         return new Program(setup, calls.stream().map(change).toList());
     }
 
-    /** This program, cut off after the given number of calls. */
     public Program firstCalls(int count) {
         return new Program(setup, calls.subList(0, count));
     }
 
-    /** This program with {@code unchecked=yes}, a setting that allows undefined calls. */
     public Program asUnchecked() {
         return new Program(setup.with(Arg.UNCHECKED, true), calls);
     }
 
-    /** Whether the setup or any call gives this argument another value than its default. */
     public boolean uses(Arg arg) {
         return setup.has(arg) || calls.stream().anyMatch(call -> call.has(arg));
     }
@@ -116,7 +102,6 @@ public record Program(Call setup, List<Call> calls) {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** This program with further calls. */
     public Program followedBy(List<Call> more) {
         return new Program(setup, Stream.concat(calls.stream(), more.stream()).toList());
     }

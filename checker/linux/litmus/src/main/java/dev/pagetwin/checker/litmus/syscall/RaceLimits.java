@@ -7,12 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Says which calls of a test program may race, and during which calls the process may be killed with SIGKILL. These
- * restrictions come from the executor (the program that makes the calls on a real kernel) and from what the
+ * Which calls may race, and which may be killed by SIGKILL. These restrictions come from the executor and from what the
  * specification can predict, not from Linux.
- *
- * <p>A {@link Step} is a single call or a race. In a race, the first thread makes one call, and meanwhile a second
- * thread makes one or more calls. A <em>killed</em> call is one during which its process gets SIGKILL.
  */
 final class RaceLimits {
     /** Calls that never take part in a race and are never killed. */
@@ -30,7 +26,6 @@ final class RaceLimits {
             MTE_REFUSAL,
             HIBERNATE);
 
-    /** Further calls that never take part in a race. */
     private static final Set<CallType> NEVER_RACED = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
 
     /**
@@ -52,8 +47,7 @@ final class RaceLimits {
             NUMA_SCAN);
 
     /**
-     * Calls that may be killed, since no other process can notice how far they got. Calls that are {@link
-     * CallType#isInvisibleToProcess}, such as {@code MADV_PAGEOUT}, may be killed too, unless a set above forbids that.
+     * No other process can notice how far these got. Invisible calls may be killed too, unless a set above forbids it.
      */
     private static final Set<CallType> KILLABLE =
             EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
@@ -78,7 +72,6 @@ final class RaceLimits {
 
     private RaceLimits() {}
 
-    /** Whether the executor can run a step, given the program's settings and live processes in {@code memory}. */
     static boolean canRun(Memory memory, Step step) {
         if (!ExecutorLimits.isConsistentSetup(memory.setup())) {
             return false;
@@ -102,19 +95,13 @@ final class RaceLimits {
         return true;
     }
 
-    /**
-     * Whether a call may neither race nor be killed. That holds for a call with a tagged address, because the executor
-     * has one address tag for all threads. It also holds for a call that expects an error, because a racing call could
-     * remove the cause of that error.
-     */
+    /** The executor has one address tag for all threads, and a racing call could remove the cause of an error. */
     private static boolean needsToRunAlone(Call call) {
         return call.tagsAddress() || call.has(Arg.ERROR);
     }
 
     /**
-     * Whether a call may be killed. A killed call reports nothing, so the specification cannot know how far it got.
-     * That is acceptable if other processes cannot notice how far it got. It is also acceptable in a program with
-     * {@code unchecked=yes}, whose results the specification does not predict.
+     * A killed call reports nothing, so other processes must not notice how far it got, unless {@code unchecked=yes}.
      */
     private static boolean mayBeKilled(Memory memory, CallType type) {
         return !NEVER_RACED_OR_KILLED.contains(type)
@@ -122,7 +109,6 @@ final class RaceLimits {
                 && (KILLABLE.contains(type) || type.isInvisibleToProcess() || memory.isUnchecked());
     }
 
-    /** Whether a call in the first thread can race with a call in the second thread. */
     private static boolean mayRaceWithEachOther(CallType first, CallType second) {
         if (second == EXIT || !mayRace(first) || !mayRace(second)) {
             return false;

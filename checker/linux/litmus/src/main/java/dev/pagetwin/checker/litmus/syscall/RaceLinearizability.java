@@ -3,17 +3,9 @@ package dev.pagetwin.checker.litmus.syscall;
 import java.util.List;
 
 /**
- * Decides whether a race between two threads is linearizable, so that the specification can predict it. One thread
- * makes the <em>first call</em>, and meanwhile a second thread makes one or more calls. The race is linearizable if its
- * results are always those of some serial order: the first call before, between or after the second thread's calls.
- *
- * <p>For example, a store that races with {@code MADV_DONTNEED} comes either before or after it, so that race is
- * linearizable. A store that races with {@code process_vm_readv} of the same granule is not, since the read may
- * see half of the store.
- *
- * <p>This class lists the ways in which Linux can give a result that no such order explains. It sorts calls into three
- * groups: memory accesses, <em>invisible</em> calls such as {@code MADV_PAGEOUT}, which change no data, tag or VMA, and
- * the rest, such as mprotect, which change a range of pages.
+ * Decides whether a race's results are always those of some serial order, so that the specification can predict them. A
+ * store that races with {@code process_vm_readv} of its granule is not: the read may see half of it. This class lists
+ * the ways in which Linux can give a result that no order explains.
  */
 final class RaceLinearizability {
     private RaceLinearizability() {}
@@ -34,10 +26,8 @@ final class RaceLinearizability {
     }
 
     /**
-     * Whether the results may show one order of the calls on one page, and another order on the next. Say the first
-     * call is {@code MADV_DONTNEED} on pages 0 and 1, and the second thread loads from page 0 and then from page 1. The
-     * first load may find its page discarded, and the later one its page intact. {@link SyscallOracle} would reject
-     * that, since it tries the same order on all pages.
+     * For example, during {@code MADV_DONTNEED} one load may find its page discarded, and a later one its page intact.
+     * {@link SyscallOracle} would reject that, since it tries the same order on all pages.
      */
     private static boolean mayShowAnotherOrderOnEachPage(Step race) {
         return changesRange(race.first())
@@ -62,7 +52,6 @@ final class RaceLinearizability {
                 .allMatch(call -> call.type().isMemoryAccess() && nameSamePage(call, visibleCalls.get(0)));
     }
 
-    /** Whether two calls give the same address, or the same file offset. */
     private static boolean nameSamePage(Call first, Call other) {
         boolean bothByAddressOrNeither =
                 first.type().takes(Arg.VA) == other.type().takes(Arg.VA);
@@ -77,7 +66,6 @@ final class RaceLinearizability {
         return call.type() != CallType.VMLCK;
     }
 
-    /** Whether an access covers just one granule (16 bytes) of one page. */
     private static boolean accessesOneGranule(Call access) {
         boolean coversSeveralGranules = access.has(Arg.GRANULES);
         boolean coversWholePage = access.type() == CallType.READ;
@@ -85,9 +73,8 @@ final class RaceLinearizability {
     }
 
     /**
-     * Whether the race could show an munmap, or an mremap that shrinks, half done. The kernel removes the VMA before
-     * the PTEs. In between, an access that needs the kernel's help fails, while a later access through a PTE still
-     * succeeds. It takes two accesses to notice that: a single one just seems to come before or after the munmap.
+     * The kernel removes the VMA before the PTEs. In between, an access that needs the kernel fails, while a later one
+     * through a PTE succeeds. It takes two accesses to notice that.
      */
     private static boolean maySeeHalfOfMunmap(Step race) {
         Call first = race.first();
@@ -130,7 +117,6 @@ final class RaceLinearizability {
         return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, observer));
     }
 
-    /** Whether {@code call} copies a granule (16 bytes) in pieces, and one of the two calls writes that granule. */
     private static boolean mayTearGranule(Call call, Call other) {
         boolean accessSameGranule = other.type().isMemoryAccess() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
         boolean eitherWrites = writesData(call) || writesData(other);
@@ -142,9 +128,7 @@ final class RaceLinearizability {
     }
 
     /**
-     * Whether the call may take effect in two attempts. {@code FAIL_NTH} injects an allocation failure, and a call that
-     * then fails is repeated. Its first attempt may have had an effect: an mmap, for example, may already have unmapped
-     * its destination.
+     * A call that {@code FAIL_NTH} fails is repeated, but a first mmap, say, may already have unmapped its destination.
      */
     private static boolean mayBeRepeatedAfterPartialEffect(Call call) {
         return call.has(Arg.FAIL_NTH) && changesRange(call);

@@ -6,7 +6,6 @@ public record Range(int mm, int va, int len) {
         return va + len;
     }
 
-    /** The i-th page of this range. */
     public Range page(int i) {
         return new Range(mm, va + i, 1);
     }

@@ -14,17 +14,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The {@link Rule}s of the calls that read data or tags. A process must read what it last stored.
- *
- * <p>Linux often has a choice, so the specification's state, a {@link Memory}, keeps a set of possible contents for
- * each page. After a store of 7 and {@code MADV_FREE}, for example, a page holds either 7 or 0. A load of any other
- * number is a violation. A load of 0 is right, and leaves 0 as the only possible content.
- *
- * <p>Each rule below first says when Linux allows the call, and then how to judge what the call has read.
- * {@code definedOnlyIf} leaves out cases that Linux may allow, but that the specification does not predict.
+ * The {@link Rule}s of the calls that read data or tags. A read must match a possible content, and rules out the
+ * others.
  */
 final class Reads {
-    /** Reads the data and tags of whole pages. */
     static final Rule READ = Rule.checkingObservation(Rule.ALWAYS, judgeReadOf(Field.DATA, Field.TAG));
 
     /** A load instruction, or {@code process_vm_readv}. */
@@ -33,10 +26,7 @@ final class Reads {
     /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
     static final Rule MEM_READ = LOAD.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.READ)));
 
-    /**
-     * An {@code O_DIRECT} write to disk, which reads the process's page. The page is pinned meanwhile
-     * ({@code bio_iov_iter_get_pages}).
-     */
+    /** An {@code O_DIRECT} write to disk, which pins and reads the process's page ({@code bio_iov_iter_get_pages}). */
     static final Rule DIRECT_WRITE = LOAD.definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /** A tag load instruction. */
@@ -45,17 +35,13 @@ final class Reads {
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */
     static final Rule PTRACE_PEEK = Rule.checkingObservation(Rule.everyVma(Reads::showsTags), judgeReadOf(Field.TAG));
 
-    /**
-     * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected allocation
-     * failures, since the signal's {@code si_code} would then be lost.
-     */
+    /** A load with synchronous tag checks. An injected allocation failure would lose the signal's {@code si_code}. */
     static final Rule CHECKED_LOAD = Rule.checkingObservation(
                     Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::judgeCheckedLoad)
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Reads() {}
 
-    /** Whether ptrace can read the tags of a VMA. */
     static boolean showsTags(Vma vma) {
         return vma.has(Flag.MTE) && vma.permits(Flag.READ);
     }
@@ -77,9 +63,8 @@ final class Reads {
     }
 
     /**
-     * Checks what the call has read from one page, and returns the state with only the contents that agree.
-     *
-     * @param pageIndex 0 for the call's first page
+     * Returns the state with only the contents that agree with the read. {@code pageIndex} is 0 for the call's first
+     * page.
      */
     static Memory judgePageRead(Memory memory, Call call, int pageIndex, Field[] fields, Content read)
             throws Violation {
@@ -109,11 +94,7 @@ final class Reads {
         }
     }
 
-    /**
-     * Returns the possible contents that agree with what the call has read from one page.
-     *
-     * @throws Violation if there are none
-     */
+    /** @throws Violation if there are none */
     static Set<Content> requireMatching(Set<Content> possible, Call call, int pageIndex, Field field, Content read)
             throws Violation {
         Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule(content, call, field, read) < 0);
@@ -123,17 +104,13 @@ final class Reads {
         return matching;
     }
 
-    /** The first granule (16 bytes) in which a content differs from what was read. Negative if there is none. */
+    /** Negative if the content matches what was read. */
     private static int firstWrongGranule(Content content, Call call, Field field, Content read) {
-        // A call reads either one granule, or the whole page.
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         return content.firstDifferingGranule(read, field, call.get(Arg.GRANULE), count);
     }
 
-    /**
-     * Describes a read that no possible content explains. If one content is wrong from granule 0 on, and another only
-     * from granule 5 on, the second is the closer match. So the message is about granule 5.
-     */
+    /** Reports the granule at which the closest possible content goes wrong. */
     private static Violation wrongRead(Set<Content> possible, Call call, int pageIndex, Field field, Content read) {
         int granule = possible.stream()
                 .mapToInt(content -> firstWrongGranule(content, call, field, read))
@@ -159,7 +136,6 @@ final class Reads {
         };
     }
 
-    /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
     private static Memory judgeCheckedLoad(Memory memory, Call call, Observation seen) throws Violation {
         boolean reachedPage = Faults.judgeAccessTookPlace(memory, call, /* i= */ 0, Flag.READ, seen);
         if (!reachedPage) {
@@ -190,9 +166,7 @@ final class Reads {
     }
 
     /**
-     * A page of a private mapping may be the process's own copy, or may still be the file's page. Each such
-     * possibility is a {@link PageValue}. If the copy would hold 7 and the file holds 3, a read of 7 rules out the
-     * file's page.
+     * A private page may be a copy or still the file's. If these would hold 7 and 3, a read of 7 rules out the file's.
      */
     private static Page keepOnlyInPrivatePage(Memory memory, Page page, Set<Content> contents) {
         Set<PageValue> stillPossible = Sets.filter(

@@ -4,42 +4,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Judges what a test program has observed on a real kernel, one {@link Step} at a time. A step is a single call, or a
- * race: one call in a first thread, during which a second thread makes further calls. Immutable.
- *
- * <p>The oracle keeps every {@link Memory} state that explains the observations so far. For a step, it tries each state
- * with each order of the step's calls, and keeps the results that the calls' {@link Rule}s accept. If none is left, the
- * kernel has violated the specification.
- *
- * @param states the states that explain all observations so far: one, or several after a race
+ * Judges what a program has observed on a real kernel, one {@link Step} at a time. Immutable. It keeps every state that
+ * explains the observations so far, in some order of each race. If none is left, that is a violation.
  */
 public record SyscallOracle(List<Memory> states) {
-    /**
-     * If there are more states than this, they are merged into one, in which a page may have any content that it had in
-     * one of them. Merging can hide a violation, but never causes a false one.
-     */
+    /** More states are merged into one, which can hide a violation, but never causes a false one. */
     private static final int MAX_STATES = 4;
 
     public static SyscallOracle initial(Call setup) {
         return new SyscallOracle(List.of(Memory.initial(setup)));
     }
 
-    /** One of the states. All have the same VMAs. */
+    /** One of the states, which all have the same VMAs. */
     public Memory memory() {
         return states.get(0);
     }
 
     /**
-     * Returns the oracle after a step. Unless the program is unchecked, the step must be one whose behaviour the
-     * specification predicts.
+     * The step must be defined, unless the program is unchecked. {@code seen} has an observation for each call.
      *
-     * @param seen one observation for each call of the step
      * @throws Violation if no state and no order of the calls explains them
      */
     public SyscallOracle after(Step step, List<Observation> seen) throws Violation {
         if (memory().isUnchecked()) {
-            // A program with unchecked=yes may make calls that the specification cannot predict. So only munmap.all is
-            // judged. It unmaps everything, and returns how much locked and hugetlb memory the kernel still counts.
+            // In an unchecked program only munmap.all is judged, which returns the locked and hugetlb memory that is
+            // left.
             if (step.first().type() == CallType.MUNMAP_ALL) {
                 Rule.requireResult(0, memory(), seen.get(0));
             }
@@ -70,9 +59,8 @@ public record SyscallOracle(List<Memory> states) {
     }
 
     /**
-     * Whether the calls of a race may take effect in one order on one page, and in another order on the next. No single
-     * state describes that outcome, so the states must be merged. It cannot happen if one of the two threads makes just
-     * one memory access, since an access happens at one moment.
+     * If so, no single state describes the outcome, and the states must be merged. It cannot happen if one thread makes
+     * just one access, which happens at one moment.
      */
     private static boolean mayOrderEachPageDifferently(Step step) {
         List<Call> secondThread = step.racingCalls();
@@ -81,7 +69,6 @@ public record SyscallOracle(List<Memory> states) {
         return step.isRace() && !step.first().type().isMemoryAccess() && !secondIsSingleAccess;
     }
 
-    /** Applies the calls of a step in one order, and checks their observations. */
     private static Memory judgeInOrder(Memory before, Step step, List<Integer> order, List<Observation> seen)
             throws Violation {
         Memory memory = before;
@@ -105,8 +92,8 @@ public record SyscallOracle(List<Memory> states) {
     }
 
     /**
-     * Whether an access may fail although its VMA permits it: after an injected allocation or I/O failure, under a
-     * memory limit, or in a race with a truncation. Even then it must never return wrong contents.
+     * An access may fail after an injected failure, under a memory limit, or in a race with a truncation. Even then it
+     * must never return wrong contents.
      */
     private static boolean mayFail(Memory memory, Step step, Call call) {
         if (!Rule.hasNoInjectedFailureOrLimit(memory, call)) {

@@ -7,24 +7,17 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /**
- * The {@link Rule} of a request that reads or writes the tags of several pages at once: with ptrace
- * ({@code __access_remote_tags}), or with {@code KVM_ARM_MTE_COPY_TAGS}.
- *
- * <p>A ptrace request runs from a granule of the first page to the end of the last page, and a KVM request covers whole
- * pages. Both stop at the first page that has no tags or cannot be accessed, and tell how far they got. The
- * {@link Observation} must show an error for that page and for all later ones.
- *
- * <p>A KVM request has two options. With {@code cut=yes}, its buffer ends before the tags of the last page. With
- * {@code log=yes}, dirty logging is on, and KVM then refuses to write tags.
+ * The {@link Rule} of a request for the tags of several pages: with ptrace ({@code __access_remote_tags}), from a
+ * granule of the first page on, or with {@code KVM_ARM_MTE_COPY_TAGS}, for whole pages. Both stop at the first page
+ * that has no tags or cannot be accessed. The {@link Observation} must show an error from there on.
  */
 final class TagRanges {
-    /** The most pages in one request. A hugetlb page counts as one. */
+    /** For one request. A hugetlb page counts as one. */
     private static final int MAX_PAGES = 16;
 
-    /** The most base pages in one request. The test program's buffers hold the tags of this many pages of 64K. */
+    /** The test program's buffers hold the tags of this many pages of 64K. */
     private static final int MAX_BASE_PAGES = 32;
 
-    /** Reads or writes the tags of a range in one request. Only requests that meet all these conditions are covered. */
     static final Rule COPY = Rule.checkingObservation(Rule.ALWAYS, TagRanges::copy)
             .definedOnlyIf(Rule::hasNoInjectedFailureOrLimit)
             .definedOnlyIf(
@@ -35,7 +28,6 @@ final class TagRanges {
 
     private TagRanges() {}
 
-    /** Checks the observation page by page, and returns the state after the request. */
     private static Memory copy(Memory before, Call call, Observation seen) throws Violation {
         boolean writes = call.type().takes(Arg.TAG);
         boolean isStillCopying = true;
@@ -45,8 +37,7 @@ final class TagRanges {
             Observation.Access access = seen.pages().get(i);
             isStillCopying &= isAccessible(memory, call.with(Arg.VA, pageRange.va()), writes);
             if (isStillCopying && call.has(Arg.CUT) && i == call.len() - 1) {
-                // The buffer is too short for the last page. If KVM fails to read that page's new tags from the buffer,
-                // it may clear the page's tags. So both the old tags and zeros are possible afterwards.
+                // If KVM fails to read the last page's tags from the short buffer, it may clear them, or leave them.
                 if (writes) {
                     // By default, a tag store (STG) writes tag 0.
                     Call storeZeroTags = Call.of(CallType.STG);
@@ -63,9 +54,7 @@ final class TagRanges {
                 Call storeTags = call.withType(CallType.STG).with(Arg.GRANULE, firstGranule);
                 memory = withTagsWritten(memory, pageRange, storeTags, i);
             } else if (isStillCopying) {
-                // judgePageRead checks one tag if the type of call takes a granule, and otherwise all tags of the page.
-                // A ptrace request takes a granule, so it is turned into a READ where it covers the whole page. If it
-                // starts within the page, only its first tag is checked.
+                // judgePageRead checks only one tag of a call that takes a granule, so a whole page becomes a READ.
                 boolean isPtraceOfWholePage = firstGranule == 0 && !call.type().isByKvmGuest();
                 Call read = isPtraceOfWholePage ? call.withType(CallType.READ) : call;
                 memory = Reads.judgePageRead(memory, read, i, new Field[] {Field.TAG}, access.content());
@@ -83,10 +72,7 @@ final class TagRanges {
     }
 
     /**
-     * The state after the tags of one page were written, from the granule that {@code stg} names to the page's end.
-     *
-     * @param stg a tag store call, which gives the tags to write
-     * @param i the page's index in the request, since the tags may vary from page to page
+     * Writes from the granule that {@code stg} names to the page's end. {@code i} is the page's index in the request.
      */
     private static Memory withTagsWritten(Memory memory, Range pageRange, Call stg, int i) {
         Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
@@ -97,15 +83,12 @@ final class TagRanges {
                 Writes.contentChange(toEnd, i));
     }
 
-    /**
-     * Whether the call writes tags to a read-only hugetlb page. Linux releases differ in whether ptrace may do that.
-     */
+    /** Linux releases differ in whether ptrace may write the tags of a read-only hugetlb page. */
     private static boolean forcesHugetlb(Memory memory, Call call) {
         return call.type() == CallType.PTRACE_POKE_RANGE
                 && !memory.allVmasMatch(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));
     }
 
-    /** The call's length in base pages. A hugetlb page consists of several. */
     private static int basePages(Memory memory, Call call) {
         int hugetlbOrder = memory.setup().get(Arg.HUGETLB);
         return call.len() << hugetlbOrder;

@@ -6,22 +6,17 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The {@link Rule}s of the calls {@code mte.*}, which test what {@code memory-tagging-extension.rst} and
- * {@code tagged-address-abi.rst} promise a thread.
- *
- * <p>Each such call is a small test of its own. Except for {@code mte.refusal}, it starts a new thread. The thread
- * applies the settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for
- * example), observes one thing, and ends. So the right result depends on the arguments alone, and {@link Memory}
- * needs no thread state.
+ * The {@link Rule}s of the calls {@code mte.*}, which test {@code memory-tagging-extension.rst} and
+ * {@code tagged-address-abi.rst}. Each but {@code mte.refusal} runs in a new thread, so its right result depends on its
+ * arguments alone.
  */
 public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
     public static final int MEMORY_TAG = 1;
 
-    /** Two requests of {@code mte.refusal} pass ptrace a buffer that is too short. It has room for this many tags. */
+    /** The tags for which two requests of {@code mte.refusal} give ptrace room. */
     public static final int SHORT_BUFFER = 5;
 
-    // The results of mte.pointer.
     private static final long POINTER_REFUSED = 0;
     private static final long POINTER_ACCEPTED = 1;
 
@@ -33,14 +28,8 @@ public final class ThreadAbi {
             .definedOnlyIf((_, call) -> MteStateResults.isObservable(call));
 
     /**
-     * {@code mte.access} makes one access under the thread's tag check mode. The rule has two restrictions:
-     *
-     * <ul>
-     *   <li>If the thread asks for both sync and async checks, the CPU's preferred mode decides. We do not know the
-     *       machine's own preference, so the call must set one.
-     *   <li>Only the kernel's accesses can have {@code amid=yes}. The kernel then copies three granules, of which
-     *       only the middle one can have the wrong tag.
-     * </ul>
+     * With both sync and async checks, the call must set the CPU's preferred mode, since we do not know the machine's
+     * own. Only the kernel's accesses can have {@code amid=yes}.
      */
     static final Rule ACCESS = expectingResult(
                     MteAccessResults::expected, (_, result) -> MteAccessResults.describe(result))
@@ -49,8 +38,8 @@ public final class ThreadAbi {
                     (_, call) -> !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
 
     /**
-     * {@code mte.pointer} passes a pointer to the system call that {@code in=} names. The system call must refuse a
-     * tagged pointer if {@link #couldMakeAlias} holds, and must accept the pointer in all other cases.
+     * The system call of {@code in=} must refuse a tagged pointer if {@link #couldMakeAlias}, and accept it in all
+     * other cases.
      */
     static final Rule POINTER = expectingResult(
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? POINTER_REFUSED : POINTER_ACCEPTED,
@@ -61,7 +50,6 @@ public final class ThreadAbi {
 
     /** What an access leads to. The result of {@code mte.access} has one bit for each. */
     public enum Effect {
-        /** The access takes place. */
         ACCESS,
         SEGV_MTESERR,
         SEGV_MTEAERR,
@@ -77,10 +65,7 @@ public final class ThreadAbi {
 
     private ThreadAbi() {}
 
-    /**
-     * Whether {@code mte.pointer} passes its pointer to a system call that must not ignore the tag. These calls use the
-     * pointer to place or identify a mapping, so accepting a tag would give one page two addresses.
-     */
+    /** Some calls place or identify a mapping by the pointer, so accepting a tag would give one page two addresses. */
     public static boolean couldMakeAlias(Call call) {
         return switch (call.valueText(Arg.IN)) {
             case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" -> true;
@@ -88,7 +73,6 @@ public final class ThreadAbi {
         };
     }
 
-    /** Checks the result of {@code mte.refusal}. */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String request = call.valueText(Arg.OF);
         if (isAlsoAllowed(request, seen.result())) {
@@ -109,7 +93,6 @@ public final class ThreadAbi {
         };
     }
 
-    /** Whether a request may have this result instead of its usual one. */
     private static boolean isAlsoAllowed(String request, long result) {
         return switch (request) {
             // For ptrace on a page without PROT_MTE, Linux returns EIO, but the documentation of 6.12 says EOPNOTSUPP.
@@ -119,17 +102,10 @@ public final class ThreadAbi {
         };
     }
 
-    /** Encodes effects as a result of {@code mte.access}. */
     static long bits(Effect... effects) {
         return Stream.of(effects).mapToLong(effect -> 1L << effect.ordinal()).sum();
     }
 
-    /**
-     * The rule for a call with one right result.
-     *
-     * @param describe puts a result of 0 or more into words. Negative results are errors, and are described alike for
-     *     all calls
-     */
     private static Rule expectingResult(ToLongFunction<Call> expectedResult, BiFunction<Call, Long, String> describe) {
         return judgingResult((memory, call, seen) -> {
             long expected = expectedResult.applyAsLong(call);
@@ -149,7 +125,6 @@ public final class ThreadAbi {
         });
     }
 
-    /** The rule for a call that changes no memory, and whose result {@code judge} checks. */
     private static Rule judgingResult(Rule.Judge judge) {
         return Rule.checkingObservation(Rule.ALWAYS, judge).definedOnlyIf(Rule::hasNoInjectedFailureOrLimit);
     }

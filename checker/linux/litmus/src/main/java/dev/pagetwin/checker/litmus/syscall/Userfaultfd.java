@@ -11,14 +11,8 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages.
- * {@link WriteProtection} has the calls for write protection.
- *
- * <p>A rule gives Linux's precondition, and then either the call's effect or a function that judges its result. That
- * function takes the specification's state, a {@link Memory}, and returns the state after the call. Where Linux has a
- * choice, a {@link Page} of that state keeps all values that it may have.
- *
- * <p>A call that fills or moves pages may stop early. If a copy to four pages returns 2, the first two are filled.
+ * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. Those may stop early:
+ * if a copy to four pages returns 2, the first two are filled.
  */
 final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
@@ -28,9 +22,8 @@ final class Userfaultfd {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(Vma::hasUserfaultfd);
 
     /**
-     * {@code UFFDIO_REGISTER} replaces the range's modes. If the new modes lack write protection, a page may still keep
-     * its write-protect PTE bit. The specification never combines userfaultfd with guard markers, in either order: see
-     * {@link Madvise#GUARD_INSTALL}.
+     * {@code UFFDIO_REGISTER} replaces the range's modes, but a page may keep its write-protect bit. The specification
+     * never combines userfaultfd with guard markers.
      */
     static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::acceptsRegister, Userfaultfd::register)
             .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
@@ -48,7 +41,7 @@ final class Userfaultfd {
             Rule.checkingObservation(REGISTERED, (memory, call, seen) -> judgeFill(memory, call, seen, Content.ZERO));
 
     /**
-     * {@code UFFDIO_CONTINUE} only maps pages that the file already has. So no content changes, whatever it returns.
+     * {@code UFFDIO_CONTINUE} only maps pages that the file already has, so no content changes, whatever it returns.
      */
     static final Rule CONTINUE =
             Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
@@ -58,7 +51,6 @@ final class Userfaultfd {
 
     private Userfaultfd() {}
 
-    /** Whether every VMA of the range can be registered in the call's mode. */
     private static boolean acceptsRegister(Memory memory, Call call) {
         return memory.allVmasMatch(call.range(), vma -> canRegister(memory, call, vma));
     }
@@ -67,7 +59,7 @@ final class Userfaultfd {
         if (!vma.mapped() || vma.has(Flag.DROPPABLE) || memory.mapsDiskFile(vma)) {
             return false;
         }
-        // Some kernels refuse to take a VMA out of wp mode. A call that does so must declare it with ends-wp=yes.
+        // Some kernels refuse to take a VMA out of wp mode, so a call must declare that with ends-wp=yes.
         boolean endsWpMode = vma.has(Flag.UFFD_WP) && !call.valueText(Arg.MODE).contains("wp");
         if (endsWpMode && !call.has(Arg.ENDS_WP)) {
             return false;
@@ -81,7 +73,6 @@ final class Userfaultfd {
         return memory.withEachPageChanged(call.range(), page -> registered(page, mode));
     }
 
-    /** The page after it is registered in a mode such as {@code missing+wp}. */
     private static Page registered(Page page, String mode) {
         Page after = mode.contains("wp") ? page : maybeUnprotected(page);
         return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
@@ -89,7 +80,6 @@ final class Userfaultfd {
                 .with(Flag.UFFD_MINOR, mode.contains("minor"));
     }
 
-    /** The page if it may have lost its write protection, as by {@code UFFDIO_UNREGISTER}, or may have kept it. */
     private static Page maybeUnprotected(Page page) {
         Set<PageValue> valuesIfUnregistered = page.unregistered().values();
         return page.withAlternatives(valuesIfUnregistered);
@@ -101,7 +91,6 @@ final class Userfaultfd {
                 call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd());
     }
 
-    /** Each page that the call has filled must have been empty, and now holds {@code content}. */
     private static Memory judgeFill(Memory before, Call call, Observation seen, Content content) throws Violation {
         long pagesDone = pagesDone(call, seen);
         Memory memory = before;
@@ -123,7 +112,7 @@ final class Userfaultfd {
                 && memory.allVmasMatch(call.destination(), vma -> vma.anonymous() && vma.hasUserfaultfd());
     }
 
-    /** The destination of each page that the call has moved must have been empty. Now the source is empty. */
+    /** The destination of each moved page must have been empty, and now its source is. */
     private static Memory judgeMove(Memory before, Call call, Observation seen) throws Violation {
         long pagesDone = pagesDone(call, seen);
         Memory memory = before;
@@ -139,7 +128,6 @@ final class Userfaultfd {
         return memory;
     }
 
-    /** The number of pages that the call has filled or moved, which may not exceed its range. */
     private static long pagesDone(Call call, Observation seen) throws Violation {
         if (seen.result() > call.len()) {
             throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
@@ -149,9 +137,8 @@ final class Userfaultfd {
     }
 
     /**
-     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. The
-     * specification does not track PTEs. So a page that reads as zeros passes, because it may never have been faulted
-     * in. So does a page of a private file mapping that may have no private copy yet.
+     * A page that surely existed should have given EEXIST. The specification does not track PTEs, so a page of zeros
+     * passes, and so does a page of a private file mapping that may have no copy yet.
      */
     private static void requireEmpty(Memory memory, Range pageRange, int pageIndex) throws Violation {
         Page page = memory.firstPageOf(pageRange);

@@ -6,7 +6,7 @@ import java.util.List;
 public final class Violation extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** What is wrong. Lost data or tags read as 0; wrong ones read as anything else. */
+    /** Lost data or tags read as 0; wrong ones read as anything else. */
     public enum Kind {
         LOST_DATA,
         LOST_TAGS,
@@ -19,14 +19,10 @@ public final class Violation extends Exception {
     }
 
     /**
-     * Where an observation is wrong, and how.
-     *
-     * @param page counted from the first page that the call names
-     * @param found the wrong number: a data byte, a tag, the ordinal of a fault, or a result, as {@code kind} says
-     * @param allowed the numbers that would have been right
+     * {@code page} counts from the call's first. {@code found} is a data byte, a tag, a fault's ordinal or a result, by
+     * {@code kind}.
      */
     public record Mismatch(Kind kind, int page, int granule, long found, List<Long> allowed) {
-        /** The observed fault, for a mismatch of the kind {@code WRONG_FAULT}. */
         public Observation.Fault foundFault() {
             return Observation.Fault.values()[(int) found];
         }
@@ -67,7 +63,6 @@ public final class Violation extends Exception {
         };
     }
 
-    /** This violation, attributed to the call with this index. See {@link #call()}. */
     public Violation inCall(int index) {
         return new Violation(mismatch, getMessage(), index);
     }
@@ -76,10 +71,7 @@ public final class Violation extends Exception {
         return mismatch;
     }
 
-    /**
-     * The index, from 0, of the call that made the wrong observation. It counts within the calls that were judged
-     * together: those of one race, or those of a program whose runs on two kernels are compared.
-     */
+    /** From 0, within the calls that were judged together: one race, or a program that two kernels have run. */
     public int call() {
         return call;
     }

@@ -12,15 +12,9 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}).
- *
- * <p>A write to a protected page raises a userfault. In asynchronous mode the write takes place instead, and ends the
- * protection. The kernel must not lose the protection while the page keeps its contents, even if the page is swapped
- * out or holds only zeros.
- *
- * <p>The specification does not always know whether a page is protected. A page of zeros, for example, may have an
- * empty PTE, and some calls skip empty PTEs. So a {@link Page} has a set of possible <em>values</em>, each with a
- * content and a write-protect bit. After such a call, that page has two values: protected zeros and unprotected zeros.
+ * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}). In asynchronous mode a write takes
+ * place, and ends the protection. The kernel must not lose it while the page keeps its contents, even in swap or as
+ * zeros. Some calls skip empty PTEs, so a page may have a protected and an unprotected value.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(vma -> vma.has(Flag.UFFD_WP));
@@ -28,26 +22,19 @@ final class WriteProtection {
     /** {@code UFFDIO_WRITEPROTECT} sets or clears the protection ({@code mwriteprotect_range}). */
     static final Rule PROTECT = Rule.succeedingWithEffect(REGISTERED, WriteProtection::afterWriteProtectCall);
 
-    /**
-     * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
-     * differ in whether an empty PTE counts as a written page.
-     */
+    /** {@code PM_SCAN_WP_MATCHING} protects the written pages again, and counts them. Releases differ on empty PTEs. */
     static final Rule SCAN = new Rule(
             /* precondition= */ REGISTERED.and((memory, _) -> isAsync(memory)),
             /* specificationCovers= */ Rule.ALWAYS,
             /* judge= */ WriteProtection::judgeScan,
             /* effect= */ Rule.changingEachPage(page -> withProtectionSkippingEmptyPte(page, /* protect= */ true)));
 
-    /**
-     * Counts the pages that have the uffd-wp bit in pagemap. Where the specification does not know whether a page is
-     * protected, the count can settle that.
-     */
+    /** Counts the pages with the uffd-wp bit in pagemap, which can settle whether a page is protected. */
     static final Rule COUNT =
             Rule.checkingObservation(REGISTERED, WriteProtection::judgeCount).definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private WriteProtection() {}
 
-    /** Whether the program uses asynchronous write protection. */
     static boolean isAsync(Memory memory) {
         return memory.setup().is(Arg.TRACKING, "async");
     }
@@ -64,20 +51,19 @@ final class WriteProtection {
     }
 
     /**
-     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty. It does so for anonymous memory, unless
-     * the setting {@code tracking=} enables {@code UFFD_FEATURE_WP_UNPOPULATED} or asynchronous mode.
+     * {@code UFFDIO_WRITEPROTECT} skips an empty anonymous PTE, except with {@code UFFD_FEATURE_WP_UNPOPULATED} or
+     * async mode.
      */
     private static boolean skipsEmptyPte(Memory memory, Page page) {
         return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
     }
 
-    /** The page with its protection set or cleared. */
     private static Page withProtection(Page page, boolean protect) {
         return page.withAlternatives(page.valuesAfterPossibleReclaim())
                 .map(value -> value.withWriteProtection(protect));
     }
 
-    /** The page after a call that skips empty PTEs. If its PTE may be empty, it may or may not have been changed. */
+    /** If the page's PTE may be empty, the call may or may not have changed it. */
     private static Page withProtectionSkippingEmptyPte(Page page, boolean protect) {
         Page changed = withProtection(page, protect);
         if (!Sets.any(page.valuesAfterPossibleReclaim(), WriteProtection::mayHaveEmptyPte)) {
@@ -116,12 +102,7 @@ final class WriteProtection {
 
     // ---- COUNT
 
-    /**
-     * Checks the number of protected pages. Some pages are undecided: they may or may not be protected. For example,
-     * with 2 protected and 3 undecided pages, the kernel must report 2 to 5. If it reports 2, the undecided pages are
-     * all unprotected, and if it reports 5, they are all protected. The returned state records that. A report of 3 or 4
-     * leaves them undecided.
-     */
+    /** With 2 protected and 3 undecided pages, the kernel must report 2 to 5. Either extreme decides all three. */
     private static Memory judgeCount(Memory memory, Call call, Observation seen) throws Violation {
         long mayBeUnprotected = pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
         long min = call.len() - mayBeUnprotected;
@@ -143,7 +124,6 @@ final class WriteProtection {
         throw wrongCount(found, min, max);
     }
 
-    /** Settles whether an undecided page is protected. A page that is known to be in the other state stays as it is. */
     private static Page decide(Page page, boolean isProtected) {
         Set<PageValue> remaining =
                 Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == isProtected);
@@ -168,20 +148,14 @@ final class WriteProtection {
 
     // ---- What the protection means for other calls, which write to a page.
 
-    /**
-     * The values that a page may have, given that a write to it gets through. Normally the page cannot have been
-     * protected then. In asynchronous mode it may have been, but the write fault ends the protection.
-     */
+    /** A write gets through only to an unprotected page, or in asynchronous mode, where it ends the protection. */
     static Set<PageValue> valuesAllowingWrite(Memory memory, Page page) {
         return isAsync(memory)
                 ? Sets.map(page.valuesAfterPossibleReclaim(), value -> value.withWriteProtection(false))
                 : Sets.filter(page.valuesAfterPossibleReclaim(), value -> !value.writeProtected());
     }
 
-    /**
-     * The state after the write faults that a call may have caused. In asynchronous mode a write fault ends the
-     * protection, even if no write follows. So each page that may have faulted may now be unprotected.
-     */
+    /** In asynchronous mode a write fault ends the protection, even if no write follows. */
     static Memory afterWriteFaults(Memory memory, Call call) {
         if (!isAsync(memory) || !memory.isAlive(call.mm()) || !call.type().takes(Arg.VA)) {
             return memory;
@@ -200,7 +174,6 @@ final class WriteProtection {
             case MPROTECT -> vma.has(Flag.LOCKED);
             // A futex operation looks its page up for writing.
             case INSPECT -> call.is(Arg.WALK, "futex");
-            // Any call that writes data to an address.
             default -> call.type().takes(Arg.VA) && call.type().takes(Arg.DATA);
         };
     }

@@ -13,28 +13,23 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.UnaryOperator;
 
 /**
- * The {@link Rule}s of the calls that store data or tags. Both kinds of store break copy-on-write and cancel
- * {@code MADV_FREE} ({@code do_wp_page}).
- *
- * <p>Each rule has a precondition, and a function that judges what the call has observed. {@code definedOnlyIf} adds a
- * condition without which the specification does not predict the call. Where Linux has a choice, a page has a set of
- * possible {@link PageValue}s, and a store changes each of them.
+ * The {@link Rule}s of the stores of data or tags. Both break copy-on-write and cancel {@code MADV_FREE}
+ * ({@code do_wp_page}).
  */
 final class Writes {
     /** Store instructions, or {@code process_vm_writev}. */
     static final Rule STORE = Rule.checkingObservation(Rule.ALWAYS, Writes::judgeWrite);
 
     /**
-     * A write through {@code /proc/self/mem}. Only writable VMAs are covered, since the kernel's configuration decides
-     * whether such a write may change a read-only page.
+     * A write through {@code /proc/self/mem}. On a read-only page, its effect depends on the kernel's configuration.
      */
     static final Rule MEM_WRITE = STORE.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.WRITE)));
 
-    /** An {@code O_DIRECT} read from disk into a page. The device writes all data of the page, and no tag. */
+    /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
     static final Rule DIRECT_READ =
             STORE.definedOnlyIf(Rule::hasNoInjectedFailure).definedOnlyIf(Rule::isNotHugetlb);
 
-    /** Tag store instructions. The specification does not predict them in a VMA without {@code PROT_MTE}. */
+    /** Tag store instructions, which are not predicted in a VMA without {@code PROT_MTE}. */
     static final Rule STG = STORE.definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
@@ -42,9 +37,7 @@ final class Writes {
 
     private Writes() {}
 
-    /**
-     * Whether ptrace may write the page's tags. It can force a write to a read-only private page, except on hugetlb.
-     */
+    /** ptrace can force a write to a read-only private page, except on hugetlb. */
     static boolean canPokeTags(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         boolean canForceWrite = !vma.shared() && !memory.usesHugetlb();
@@ -67,12 +60,7 @@ final class Writes {
         return memory;
     }
 
-    /**
-     * The state after a write to one page. In a shared mapping the write changes the file. In a private mapping the
-     * page becomes an anonymous page with the changed content.
-     *
-     * @param values the values that the page may have had before the write
-     */
+    /** A write changes the file in a shared mapping, and makes an anonymous page in a private one. */
     static Memory afterWrite(Memory memory, Range pageRange, Set<PageValue> values, UnaryOperator<Content> change) {
         Vma vma = memory.firstPageOf(pageRange).vma();
         if (vma.shared()) {
@@ -84,7 +72,6 @@ final class Writes {
                 pageRange, _ -> new Page(vma, Sets.map(contents, content -> PageValue.written(change.apply(content)))));
     }
 
-    /** Returns a function that turns the old content of a call's i-th page into its content after the store. */
     static UnaryOperator<Content> contentChange(Call call, int i) {
         // Direct I/O writes the whole page: the data in one granule, and zeros in the others.
         if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {

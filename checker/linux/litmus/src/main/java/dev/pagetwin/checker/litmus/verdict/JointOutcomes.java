@@ -8,14 +8,8 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Predicate;
 
-/**
- * The evidence from one litmus test on several designs or kernels, side by side.
- *
- * @param table what the runs have reported, with one column for each design or kernel
- * @param columns the results in these columns: of the test as a whole, of its claims, and of the failures it has found
- */
+/** The evidence from one litmus test on several designs or kernels, side by side. */
 public record JointOutcomes(JointTable table, List<ColumnResult> columns) implements LitmusEvidence {
-    /** The results of all columns, without their headings. */
     List<TestResult> results() {
         return columns.stream().map(ColumnResult::result).toList();
     }
@@ -37,10 +31,6 @@ public record JointOutcomes(JointTable table, List<ColumnResult> columns) implem
         return message.toString();
     }
 
-    /**
-     * The headings of the columns in which the test as a whole has such a verdict, joined with commas. Empty if
-     * there is no such column.
-     */
     private Optional<String> headingsWhere(Predicate<TestResult> verdict) {
         return columns.stream()
                 .filter(column -> column.isOfTest(table.test().name()) && verdict.test(column.result()))
@@ -66,7 +56,6 @@ public record JointOutcomes(JointTable table, List<ColumnResult> columns) implem
                 .min(Comparator.comparing(TestResult::isBeyondModel));
     }
 
-    /** The first failure among the results of the columns. */
     Optional<TestResult> firstFailure() {
         return results().stream().filter(TestResult::isNewFailure).findFirst();
     }

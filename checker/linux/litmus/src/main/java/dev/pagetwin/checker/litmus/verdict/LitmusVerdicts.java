@@ -14,15 +14,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Turns the {@link LitmusEvidence} from a litmus test into verdicts, for the command line and for JUnit.
- *
- * <p>A litmus test is a short list of calls, which runs on a real kernel or on pagetwin's model. The test has one
- * <em>case</em> for each choice of values for its variables. A run reports <em>facts</em>, such as a tag that was read,
- * and together they are the run's <em>outcome</em>. A <em>claim</em> is an assertion about the outcomes.
- *
- * <p>Each row of the table reads {@code when(kind of evidence, condition in words, condition).then(verdict, reason)}.
- * The first row that matches decides. {@code thenBeyondModel} gives INCONCLUSIVE, and blames the limits of the model.
- * The manual prints the same rows, in {@code checker/linux/docs/verdicts.md}.
+ * The verdict table for {@link LitmusEvidence}. The manual prints the same rows, in
+ * {@code checker/linux/docs/verdicts.md}.
  */
 public final class LitmusVerdicts {
     static final List<VerdictRow> ROWS = List.of(
@@ -34,14 +27,10 @@ public final class LitmusVerdicts {
                     .then(SKIP, "A kernel may answer it."),
             when(OpenClaim.class, "a fact or a run is unknown", causedBy(Cause.FACT_UNKNOWN, Cause.RUNS_MISSING))
                     .thenBeyondModel("What was not read is unknown."),
-            // An assumption is a claim that states the situation which the test wants to reach.
             when(OpenClaim.class, "it is an assumption", claim -> claim.unmet().isAssumption())
                     .then(INCONCLUSIVE, "The test has not reached its state."),
-            // The base is the kernel without the patch under test.
             when(OpenClaim.class, "the base breaks it too", causedBy(Cause.BROKEN_ON_BASE_TOO))
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
-            // Either the claim wants some outcome to occur, but calls that might have produced it could not run. Or the
-            // claim breaks only where the model is known to forbid an outcome that real kernels show (a gap).
             when(
                             OpenClaim.class,
                             "a left-out call or a gap of the model may explain it",
@@ -94,7 +83,6 @@ public final class LitmusVerdicts {
 
     private LitmusVerdicts() {}
 
-    /** Returns the test result for this evidence, with the verdict of the first row that matches. */
     public static TestResult judge(LitmusEvidence evidence) {
         return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
     }

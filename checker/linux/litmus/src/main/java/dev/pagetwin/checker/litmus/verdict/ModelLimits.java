@@ -4,12 +4,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What pagetwin's model could not do in a litmus test.
- *
- * @param whyRunsWereLeftOut says which runs were not made, and why; null if all were made
- * @param factsMissingFromModel the values, such as {@code data}, that the test asks for, but that the model reports in
- *     no run
- * @param caveats remarks on what was left untested, which the message of a PASS must include
+ * What the model could not do in a litmus test. {@code whyRunsWereLeftOut} is null if all runs were made. The message
+ * of a PASS must include the {@code caveats}.
  */
 public record ModelLimits(
         @Nullable String whyRunsWereLeftOut, List<String> factsMissingFromModel, List<String> caveats) {

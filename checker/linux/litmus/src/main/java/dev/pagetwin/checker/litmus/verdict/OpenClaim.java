@@ -5,10 +5,7 @@ import dev.pagetwin.checker.litmus.Claim;
 import dev.pagetwin.checker.litmus.UnmetClaim;
 import java.util.List;
 
-/**
- * The evidence about one claim of a litmus test that does not hold, or cannot be judged. A claim is an assertion about
- * what the test's runs report, such as {@code require 5:tag=1}: call 5 must read tag 1.
- */
+/** The evidence about one claim that does not hold, or cannot be judged. */
 public record OpenClaim(UnmetClaim unmet) implements LitmusEvidence {
     @Override
     public String test() {

@@ -11,17 +11,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The evidence from a whole litmus test on one design or kernel. {@link LitmusVerdicts} asks the questions below in
- * their order, and turns the answers into FAIL, INCONCLUSIVE, SKIP or PASS.
- *
- * <p>A litmus test is a short list of calls, with one <em>case</em> for each choice of values for its variables. A run
- * reports <em>facts</em>, such as the tag that call 5 has read, and together they are its <em>outcome</em>. A
- * <em>claim</em> is an assertion about the outcomes, such as {@code require 5:tag=1}. pagetwin's own checks, such as
- * that no tag is lost, have found no new bug, but claims may still fail.
- *
- * @param table the outcomes of each case
- * @param openClaims the result of each claim that does not hold, or cannot be judged
- * @param runs the number of runs in the table
+ * The evidence from a whole litmus test on one design or kernel, in which pagetwin's own checks have found no new bug.
+ * {@link LitmusVerdicts} asks the questions below in their order.
  */
 public record Outcomes(
         OutcomeTable<?> table, List<TestResult> openClaims, long runs, boolean interrupted, ModelLimits limits)
@@ -31,12 +22,11 @@ public record Outcomes(
         return table.test().name();
     }
 
-    /** The result of the first claim that fails the test. */
     Optional<TestResult> failedClaim() {
         return openClaims.stream().filter(TestResult::isNewFailure).findFirst();
     }
 
-    /** Why the test is inconclusive, if the reason is not a limit of the model. Otherwise empty. */
+    /** Empty unless the test is inconclusive for another reason than a limit of the model. */
     Optional<String> whyInconclusive() {
         if (interrupted) {
             return Optional.of("interrupted");
@@ -48,15 +38,13 @@ public record Outcomes(
         return messageOfFirstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
     }
 
-    /** Why a claim is beyond the model, or else why runs were left out. Empty if neither is so. */
     Optional<String> whyBeyondModel() {
         return messageOfFirstClaim(TestResult::isBeyondModel)
                 .or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut()));
     }
 
     /**
-     * Whether the test is skipped because the model lacks a fact. A test can also ask for a fact just to print it.
-     * So if the test has claims and they all hold, the missing fact does not matter, and the test is not skipped.
+     * A test can ask for a fact just to print it, so a missing one does not matter if there are claims and all hold.
      */
     boolean isSkippedForMissingFact() {
         // An "assume" claim only states the situation that the test wants to reach, so it is not enough on its own.
@@ -77,7 +65,6 @@ public record Outcomes(
         return whyInconclusive().or(this::whyBeyondModel).orElseGet(this::conclusiveMessage);
     }
 
-    /** The message of a test that is neither failed nor inconclusive. */
     private String conclusiveMessage() {
         if (isSkippedForMissingFact()) {
             return "the model lacks the fact " + String.join(", and ", limits.factsMissingFromModel()) + " here";
@@ -97,10 +84,7 @@ public record Outcomes(
                 + Phrases.count(table.test().cases().size(), "case");
     }
 
-    /**
-     * Copies the signature and the HTML report of the first failed claim to the test's result. The test and that
-     * claim then count as one failure.
-     */
+    /** Takes the first failed claim's signature and report, so that the test and that claim count as one failure. */
     @Override
     public TestResult addDetails(TestResult result) {
         TestResult claim = failedClaim().orElse(null);

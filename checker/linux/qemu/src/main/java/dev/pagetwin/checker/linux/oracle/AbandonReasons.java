@@ -13,19 +13,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Explains a run of a test program that has gone wrong although the kernel may have no bug, for example because the OOM
- * killer has ended a process. {@link CallJudge} then <i>abandons</i> the run: it neither passes nor fails. Each method
- * returns the reason to print, or null if it finds none.
- *
- * <p>The <i>executor</i> is our program in the guest, which makes the test program's calls.
+ * Finds innocent reasons why a run went wrong, such as the OOM killer. Such a run is abandoned: it neither passes nor
+ * fails. Each method returns null if it finds none.
  */
 final class AbandonReasons {
-    /** The setup is call 0 in a trace. The program's calls are numbered from 1. */
     private static final int SETUP_CALL = 0;
 
     private static final int SIGKILL = 9;
 
-    // The results of a system call that has failed with these errors.
     private static final long EIO = -5;
     private static final long ENOMEM = -12;
     private static final long EFAULT = -14;
@@ -41,7 +36,7 @@ final class AbandonReasons {
         this.trace = trace;
     }
 
-    /** Returns the first error in the executor's own work. After such an error, calls may not be made as written. */
+    /** After an error in the executor's own work, calls may not be made as written. */
     @Nullable
     String forExecutorError() {
         return trace.executorErrors().isEmpty()
@@ -49,7 +44,6 @@ final class AbandonReasons {
                 : trace.executorErrors().get(0).toString();
     }
 
-    /** Returns a reason if the setup, which applies the program's settings, has failed or has not returned. */
     @Nullable
     String forSetup() {
         Trace.Completion setup = trace.completion(SETUP_CALL);
@@ -60,26 +54,19 @@ final class AbandonReasons {
         if (executorError != null) {
             return executorError;
         }
-        // Add a hint for a common cause: the program asks for the largest hugetlb pages, but not for more RAM.
+        // A common cause: the program asks for the largest hugetlb pages, but not for more RAM.
         boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
         String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
         return "the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : "");
     }
 
-    /**
-     * Returns a reason if a fork has failed in a program with the setting UNCHECKED. The results of such a program are
-     * not checked against the specification, but its later calls need the child.
-     *
-     * @param step one call, or several calls that race
-     * @param firstCall the number of the step's first call
-     */
+    /** An unchecked program's results are not judged, but its later calls need the child. */
     @Nullable
     String forFailedFork(Step step, int firstCall) {
         if (!program.setup().has(Arg.UNCHECKED)) {
             return null;
         }
-        // Look past a call without a result. A failed fork ends the calling process, which may be the very reason why a
-        // racing call has no result.
+        // Look past a call without a result: a failed fork ends its process, and so may be the reason.
         for (int i = 0; i < step.calls().size(); i++) {
             Trace.Completion completion = trace.completion(firstCall + i);
             boolean hasFailed = completion != null && completion.seen().result() < 0;
@@ -90,14 +77,12 @@ final class AbandonReasons {
         return null;
     }
 
-    /** Returns a reason if a lack of memory or an injected I/O error may explain a call's unexpected error. */
     @Nullable
     String forWrongResult(Call call, Violation.Mismatch mismatch) {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGE_ERRORS.contains(mismatch.found())) {
             return null;
         }
-        // Released kernels leak hugetlb reservations, so the pool can run out. The leak check reports that bug
-        // separately.
+        // Released kernels leak hugetlb reservations, which the leak check reports separately.
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
             return "the hugetlb pool ran out";
         }
@@ -108,11 +93,10 @@ final class AbandonReasons {
         return null;
     }
 
-    /** Explains why a call has never reported a result. Returns null only if a process has died for no good reason. */
+    /** Returns null only if a process has died for no good reason. */
     @Nullable
     String forMissingResult() {
-        // When the executor hits an error in its own work, its process exits with a special code. That death is no bug
-        // of the kernel. A wait status has the exit code in its second byte.
+        // The executor's exit after its own error is no kernel bug. A wait status has the code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
         String executorError = forExecutorError();

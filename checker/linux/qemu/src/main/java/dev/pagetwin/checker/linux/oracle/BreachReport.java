@@ -16,11 +16,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes the report of a breach: a kernel's violation of an {@link MmuRule}, such as break-before-make.
+ * Writes the report of a violation of an {@link MmuRule}.
  *
- * <p>The report numbers the events of the {@link BreachTimeline}: a page table store, and the events around it, such as
- * a flush or the reuse of a frame. Each event has three lines, and then its kernel stack. For example, without the
- * stack:
+ * <p>Each event has three lines, and then its kernel stack:
  *
  * <pre>
  * 1. a store clears the PTE of 0x1000 in ASID 2
@@ -29,38 +27,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </pre>
  */
 public final class BreachReport {
-    // The positions in a recorded stack.
     private static final int PROGRAM_COUNTER = 0;
     private static final int LINK_REGISTER = 1;
     private static final int FIRST_RETURN_ADDRESS = 2;
 
-    // The labels of an event's second and third line.
     private static final String TABLE_LABEL = "   page table: ";
     private static final String TLB_LABEL = "   TLB may hold: ";
 
-    // The words before the old entry in the second line, and between two translations in the third.
     private static final String BEFORE_OLD_ENTRY = "; was ";
     private static final String BETWEEN_TRANSLATIONS = "; and ";
 
-    /**
-     * Matches the three lines of an event in a saved report, for {@link #parseEvents}. The groups are its description,
-     * the page table entry and the TLB's contents.
-     */
     private static final Pattern EVENT =
             Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE_LABEL + "(.*)\n" + TLB_LABEL + "(.*)");
 
-    /**
-     * One event of a report, and the state after it.
-     *
-     * @param what the description of the event
-     * @param table the translation in the page table
-     * @param tlb the translations that a TLB may hold
-     */
     public record Event(String what, String table, List<TlbEntry> tlb) {
-        /**
-         * Reads an event from a match of {@link #EVENT}. If the page table line ends in "; was ...", that part is
-         * dropped. The text does not mark a stale translation, so each is compared with the page table's entry.
-         */
+        /** The text does not mark a stale translation, so each is compared with the page table's entry. */
         private static Event of(MatchResult match) {
             String current = String.valueOf(match.group(2)).split(BEFORE_OLD_ENTRY)[0];
             List<TlbEntry> held = new ArrayList<>();
@@ -73,7 +54,6 @@ public final class BreachReport {
 
     private final Breach breach;
 
-    /** Tells where an event has happened: in which call, with which kernel stack, and on what kind of CPU. */
     private final Function<MmuEvent, MmuTrace.Origin> origins;
 
     private final Symbols symbols;
@@ -84,7 +64,6 @@ public final class BreachReport {
         this.symbols = symbols;
     }
 
-    /** Returns the failure for a breach. Its title has the rule, and the function that made the wrong store. */
     static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         BreachReport report = new BreachReport(breach, origins, symbols);
         long[] stackOfStore = origins.apply(breach.store()).stack();
@@ -102,18 +81,12 @@ public final class BreachReport {
                 .withBreachEvents(events);
     }
 
-    /**
-     * Parses the {@link Failure#breachEvents} from the detail of a saved failure. Counterexample files and the JSON of
-     * a search store the events only in this text. Returns an empty list if the text has no report of a breach.
-     */
+    /** Counterexample files and a search's JSON store the events only in this text. Empty if it has no breach. */
     public static List<Event> parseEvents(String detail) {
         return EVENT.matcher(detail).results().map(Event::of).toList();
     }
 
-    /**
-     * Returns the number of the test program's call that the failure names. Many breaches take two events, such as a
-     * store in call 2 and the reuse of its frame in call 5. Then the later call is blamed.
-     */
+    /** Many breaches take two events, such as a store and the reuse of its frame. The later call is blamed. */
     private int callToBlame() {
         int storeCall = origins.apply(breach.store()).call();
         MmuEvent otherEvent = breach.other();
@@ -128,7 +101,6 @@ public final class BreachReport {
         return Math.max(otherCall, storeCall);
     }
 
-    /** Returns the one-line message of the failure. */
     private String message() {
         Descriptor oldEntry = breach.store().was();
         String staleClause =
@@ -152,12 +124,10 @@ public final class BreachReport {
         };
     }
 
-    /** Whether an entry points to a page table of the next level, rather than to a page or block. */
     private static boolean pointsToTable(@Nullable Descriptor entry) {
         return entry != null && entry.table();
     }
 
-    /** Returns the text of the report: the numbered events, each with its stack. */
     private String detail(List<BreachTimeline.Item> timeline) {
         List<String> lines = new ArrayList<>();
         int number = 0;
@@ -189,9 +159,8 @@ public final class BreachReport {
     }
 
     /**
-     * Whether the link register adds nothing to a stack. The register is useful only in a function that has not saved
-     * its return address on the stack, where it is the only sign of the caller. In other functions the register points
-     * into the function itself, or repeats the first return address.
+     * The link register helps only in a function that has not saved its return address. Elsewhere it points into the
+     * function itself, or repeats the first return address.
      */
     private boolean isLinkRegisterRedundant(long[] stack) {
         long link = stack[LINK_REGISTER];

@@ -19,24 +19,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges what a real kernel has done in one run of a test program, up to the first failure. The program has a
- * <i>setup</i>, which applies its settings, and then calls, such as mmap or a store. The <i>executor</i>, our program
- * in the guest, makes the calls, and a {@link Trace} holds their results.
- *
- * <p>The calls are judged step by step. A step is one call, or several calls that race. For each step:
- *
- * <ol>
- *   <li>{@link SyscallOracle}, the specification of the system calls, checks the results, data, MTE tags and signals
- *       that the calls have observed. It throws a {@link Violation} for a value that it does not allow.
- *   <li>{@link PageTables} checks the page tables after the step.
- *   <li>{@link PagingRules} checks which pages are resident and mlocked.
- * </ol>
- *
- * <p>If {@link AbandonReasons} has an innocent explanation for what went wrong, such as the OOM killer, the run is
- * <i>abandoned</i>: it neither passes nor fails.
- *
- * <p>The search for bugs pauses a program after some calls, and then tries many different continuations. To avoid
- * judging the same first steps each time, their judgement is cached as a {@link Prefix}.
+ * Judges one run, a call or a race at a time, up to the first failure: {@link SyscallOracle} checks what the calls
+ * observed, and then {@link PageTables} and {@link PagingRules} check the pages. The search continues a paused program
+ * in many ways, so the judgement of its first steps is cached as a {@link Prefix}.
  */
 final class CallJudge {
     private final Program program;
@@ -45,22 +30,16 @@ final class CallJudge {
     private final boolean checksPageTables;
     private final AbandonReasons abandonReasons;
 
-    /** A cache: for each paused trace that has passed, the judgement of its steps. */
     private final Map<Trace, Prefix> prefixByPausedTrace;
 
     private final Map<String, Long> checksMade = new HashMap<>();
 
-    /** The first steps of the program that have passed so far. It grows with each step. */
     private Prefix passed;
 
     /**
      * The judgement of the first steps of a program, all of which have passed.
      *
-     * @param steps the number of these steps
-     * @param calls the number of calls in them
-     * @param oracle the specification's state after them
-     * @param pagesBeforeNextStep the PTEs and VMAs that these steps have left; null if either are not known. They tell
-     *     which invariant the next step tests if it reads a page: {@code NoLostTags}, say, for a swapped page's tags
+     * @param pagesBeforeNextStep the PTEs and VMAs after them; null if either are not known
      */
     record Prefix(
             int steps,
@@ -68,7 +47,7 @@ final class CallJudge {
             SyscallOracle oracle,
             @Nullable ReadInvariants pagesBeforeNextStep) {}
 
-    /** @param cache the judgements of paused traces. If this trace is paused and passes, it is added */
+    /** @param cache gets this trace's judgement if it is paused and passes */
     CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> cache, boolean checksPageTables) {
         this.checksPageTables = checksPageTables;
         this.program = program;
@@ -76,8 +55,6 @@ final class CallJudge {
         this.pageSize = pageSize;
         this.prefixByPausedTrace = cache;
         this.abandonReasons = new AbandonReasons(program, trace);
-        // If this trace continues a paused trace with the same setup, start from the cached judgement of the paused
-        // trace.
         Trace earlier = trace.beforePause();
         Prefix cached = earlier == null ? null : cache.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
@@ -88,15 +65,11 @@ final class CallJudge {
         }
     }
 
-    /**
-     * For the statistics of the report: how often {@link #judge} has checked each invariant of the specification since
-     * the trace's last pause. The key is the name of the invariant.
-     */
+    /** How often each invariant was checked since the last pause, by name. */
     Map<String, Long> checksMade() {
         return checksMade;
     }
 
-    /** Judges the setup, and then each step that has not passed yet. */
     Outcome judge() {
         String setupProblem = abandonReasons.forSetup();
         if (setupProblem != null) {
@@ -132,8 +105,8 @@ final class CallJudge {
             if (completion == null) {
                 return outcomeOfMissingResult();
             }
-            // A call that accesses memory reports what it has seen in each of its pages, unless SIGKILL is sent during
-            // the call. If pages are missing, the executor has not been able to make the access.
+            // A memory access reports each of its pages unless it gets SIGKILL. If some are missing, the executor could
+            // not make the access.
             boolean reportsEachPage = call.type().isMemoryAccess() && !call.has(Arg.KILL);
             if (reportsEachPage && completion.seen().pages().size() != call.len()) {
                 return abandoned("the executor could not prepare " + call.type().text());
@@ -155,7 +128,6 @@ final class CallJudge {
         }
     }
 
-    /** Checks the page tables after a step, and then the paging rules. Returns the first failure, or null. */
     private @Nullable Failure checkPages(Step step, Memory memory) {
         long[] ptes = ptesAfterStep();
         if (ptes != null) {
@@ -168,7 +140,6 @@ final class CallJudge {
         return PagingRules.check(program, trace, nextCallNumber(), memory);
     }
 
-    /** Adds a step to {@link #passed}. */
     private void markPassed(Step step, SyscallOracle oracle) {
         long[] ptes = ptesAfterStep();
         // The setting UNCHECKED allows calls that the specification does not define, so the VMAs are not known.
@@ -178,25 +149,20 @@ final class CallJudge {
         passed = new Prefix(passed.steps() + 1, passed.calls() + step.calls().size(), oracle, pages);
     }
 
-    /** The number of the process whose PTEs the trace has after a step. That process makes the step's first call. */
+    /** The process whose PTEs the trace has after a step. */
     private static int reportingProcess(Step step) {
         return step.first().mm();
     }
 
-    /**
-     * The raw PTEs of the {@link #reportingProcess}, after the step that is being judged. Null if they are not to be
-     * checked, or were not reported.
-     */
+    /** Null if they are not to be checked, or were not reported. */
     private long @Nullable [] ptesAfterStep() {
         return checksPageTables ? trace.pageTables(nextCallNumber()) : null;
     }
 
-    /** The number of the first call of the step that is being judged. Calls count from 1. */
     private int nextCallNumber() {
         return passed.calls() + 1;
     }
 
-    /** For the statistics: if the step reads pages, counts the invariants that it has tested. */
     private void countInvariantsTestedBy(Step step) {
         ReadInvariants pages = passed.pagesBeforeNextStep();
         if (pages != null) {
@@ -204,16 +170,14 @@ final class CallJudge {
         }
     }
 
-    /** Counts one check of an invariant. */
     private void countCheck(String invariant) {
-        // Without a cached judgement, the steps before the pause are judged again. They must not count twice.
+        // Without a cached judgement, the steps before the pause are judged again, and must not count twice.
         boolean isAfterLastPause = nextCallNumber() >= trace.firstCall();
         if (isAfterLastPause) {
             checksMade.merge(invariant, 1L, Long::sum);
         }
     }
 
-    /** Returns the outcome for an observation that the specification does not allow. */
     private Outcome outcomeOfViolation(Step step, Violation violation) {
         // violation.call() is the index of the call within the step.
         Call call = step.calls().get(violation.call());
@@ -222,7 +186,6 @@ final class CallJudge {
         if (innocentExplanation != null) {
             return abandoned(innocentExplanation);
         }
-        // Some calls exist only to test a "promise", which is one documented guarantee of the kernel.
         Promise promise = Promise.testedBy(call);
         if (promise != null) {
             String message = violation.getMessage() + ". The promise: " + promise.text();
@@ -230,7 +193,6 @@ final class CallJudge {
                     Failure.Kind.BROKEN_PROMISE, promise.name(), number, message, violation.mismatch()));
         }
         ReadInvariants pages = passed.pagesBeforeNextStep();
-        // For a wrong read, the remark tells the state of the PTE before the read.
         String remark = pages == null ? "" : pages.remarkOnWrongRead(step.first(), violation.mismatch());
         // Each Violation.Kind has a Failure.Kind of the same name.
         Failure.Kind kind = Failure.Kind.valueOf(violation.mismatch().kind().name());
@@ -238,7 +200,6 @@ final class CallJudge {
         return failed(Failure.ofWrongValue(kind, /* subject= */ "", number, message, violation.mismatch()));
     }
 
-    /** Returns the outcome for a call that has never reported a result. */
     private Outcome outcomeOfMissingResult() {
         String reason = abandonReasons.forMissingResult();
         if (reason != null) {
@@ -252,7 +213,6 @@ final class CallJudge {
         return new Outcome(program, trace, passed.calls(), List.of(failure), /* whyAbandoned= */ null);
     }
 
-    /** The outcome of a run that neither passes nor fails. */
     private Outcome abandoned(String reason) {
         return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
     }

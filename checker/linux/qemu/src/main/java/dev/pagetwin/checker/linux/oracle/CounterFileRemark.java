@@ -3,9 +3,8 @@ package dev.pagetwin.checker.linux.oracle;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes and parses the end of a crash's message that names the file of a leak counter, as in
- * {@code ", while reading /proc/slabinfo"}. A replay must read that file to crash the kernel again, and a
- * counterexample file stores the path only in this remark.
+ * The end of a crash's message, as in {@code ", while reading /proc/slabinfo"}. A replay must read that file again, and
+ * a counterexample stores the path only here.
  */
 public final class CounterFileRemark {
     private static final String WHILE_READING = ", while reading ";
@@ -16,7 +15,6 @@ public final class CounterFileRemark {
         return message + WHILE_READING + path;
     }
 
-    /** Returns the {@link Failure#counterFile} that a message names; null if it names none. */
     public static @Nullable String pathIn(String message) {
         int start = message.lastIndexOf(WHILE_READING);
         return start < 0 ? null : safePathOrNull(message.substring(start + WHILE_READING.length()));

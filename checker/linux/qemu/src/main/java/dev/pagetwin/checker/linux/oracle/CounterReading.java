@@ -6,11 +6,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of reading the kernel's leak counters: their values or how far they have moved, or else a crash.
+ * The leak counters' values or drifts, or else a crash.
  *
- * @param usage the amount for each counter; empty after a crash
- * @param crash a crash while the programs were repeated or the counters read, or null
- * @param programsUntilCrash if a program has crashed the kernel, all programs that have run since the boot; else empty
+ * @param programsUntilCrash all programs since the boot if one has crashed the kernel; else empty
  */
 public record CounterReading(Usage usage, @Nullable Failure crash, List<Program> programsUntilCrash) {
     static CounterReading of(Usage usage) {

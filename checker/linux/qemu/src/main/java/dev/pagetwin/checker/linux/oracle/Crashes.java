@@ -10,32 +10,19 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the first crash in the trace of a guest, which includes its console output, and turns it into a
- * {@link Failure}. It looks for, in this order:
- *
- * <ol>
- *   <li>a report of the kernel, such as a WARN, BUG, oops, panic or lockdep warning;
- *   <li>a stall: a system call or memory access of the test program that spins or sleeps forever;
- *   <li>the output of {@code dump_stack()}, unless the test program has provoked it on purpose.
- * </ol>
- *
- * <p>Each failure gets a <i>subject</i>: a short text that is the same in every run, usually the name of the function
- * that crashed. Failures with the same kind and subject count as one bug.
+ * Finds the first crash in a trace: a kernel report, else a stall, else an unprovoked {@code dump_stack()}. Its
+ * subject, usually a function, is the same in every run, and with its kind identifies the bug.
  */
 final class Crashes {
-    /** The most lines of a report that a failure keeps. */
     private static final int MAX_LINES = 60;
 
-    /** The higher limit for a report of lockdep, which has a stack for each lock in the cycle. */
+    /** A lockdep report has a stack for each lock in the cycle. */
     private static final int MAX_LOCKDEP_LINES = 160;
 
-    /**
-     * A lock in a report of lockdep: its address, class and usage bits, as in
-     * <code>ffff000001234568 (&amp;mm-&gt;mmap_lock){++++}</code>. Group 1 is the class.
-     */
+    /** A lock in a lockdep report: its address, its class in parentheses (group 1), and its usage bits. */
     private static final Pattern LOCK_CLASS = Pattern.compile("\\p{XDigit}{16} \\((\\S+)\\)\\{[-+.?]+}");
 
-    /** The first line of a report. Group 1 is that line without its timestamp. */
+    /** The first line of a report, without its timestamp in group 1. */
     private static final Pattern HEADLINE = Pattern.compile(
             "^(?:\\[[^]]*] ?)*" // The timestamp, and any other prefix in brackets.
                     + "((?:WARNING:|BUG[: ]|kernel BUG"
@@ -47,34 +34,19 @@ final class Crashes {
                     + "|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
 
-    /** The headline of a WARN. Unlike lockdep's "WARNING:", it has a function and offset, as in unuse_pte+0x1c. */
+    /** Unlike lockdep's "WARNING:", a WARN has a function and offset. */
     private static final String WARN_HEADLINE = "WARNING:.*\\+0x.*|.*because: VM_WARN.*";
 
     private static final String BUG_OR_OOPS_HEADLINE = "(kernel BUG|page dumped|Unable to handle|Internal error).*";
 
-    /** A stack frame, such as {@code unuse_pte.isra.0+0x1c}. Group 1 is the function, without the compiler's suffix. */
+    /** A frame such as {@code unuse_pte.isra.0+0x1c}. Group 1 is the function, without the suffix. */
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
 
-    /** The program counter in a register dump. Group 1 is its function. */
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
 
-    /** The entry function of a system call. Group 1 is the name of the call. */
     private static final Pattern SYSCALL_ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
 
-    /**
-     * The output of {@code dump_stack()}. For example, shortened:
-     *
-     * <pre>
-     * cannot split this folio          (group 1: the line before the dump, which mostly gives the reason)
-     * CPU: 0 PID: 57 Comm: init
-     * Call trace:
-     *  show_stack+0x18
-     *  dump_stack_lvl+0x60
-     *  dump_stack+0x18
-     *  split_folio+0x1c                (group 2: the function that has called dump_stack)
-     *  shrink_folio_list+0x2f0
-     * </pre>
-     */
+    /** Group 1 is the line before the dump, which mostly gives the reason. Group 2 has called {@code dump_stack()}. */
     private static final Pattern STACK_DUMP = Pattern.compile(
             "^(.*\n)?"
                     + ".*CPU: \\d+ .*Comm: .*\n" // The header.
@@ -85,9 +57,8 @@ final class Crashes {
             Pattern.MULTILINE);
 
     /**
-     * The stack dumps that a correct kernel prints when our test programs provoke them. Where possible, a dump is
-     * listed twice, by the function that prints it and by its message. It is then still recognized if a patch changes
-     * one of the two.
+     * The dumps that our programs provoke on a correct kernel. Each is listed by function and by message where
+     * possible, in case a patch changes one of the two.
      */
     private static final Pattern PROVOKED = Pattern.compile(String.join(
             "|",
@@ -107,20 +78,11 @@ final class Crashes {
 
     private Crashes() {}
 
-    /**
-     * Returns the first crash in a trace, or null.
-     *
-     * @param call the number of the test program's call that the failure will name, or {@link Failure#NO_CALL}
-     * @param symbolize turns return addresses into lines of the form {@code function+0xoffset}
-     */
     static @Nullable Failure find(Trace trace, int call, Function<long[], String> symbolize) {
         return find(trace, trace.console(), call, symbolize);
     }
 
-    /**
-     * Like the other {@code find}, but searches the given console output instead of the trace's own. So a caller can
-     * include earlier output.
-     */
+    /** Searches {@code console} instead of the trace's own, so that a caller can include earlier output. */
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
         Matcher headline = HEADLINE.matcher(console);
         if (headline.find()) {
@@ -129,7 +91,7 @@ final class Crashes {
         return trace.end() == Trace.End.STALLED ? stall(trace, call, symbolize) : stackDump(console, call);
     }
 
-    /** Returns the failure for a report of the kernel. {@code report} is the console from its headline on. */
+    /** {@code report} is the console from its headline on. */
     private static Failure parseReport(String rawHeadline, String report, int call) {
         String headline = rawHeadline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
         if (headline.matches(WARN_HEADLINE)) {
@@ -141,8 +103,7 @@ final class Crashes {
             Failure.Kind kind = headline.contains("BUG") ? Failure.Kind.BUG : Failure.Kind.OOPS;
             return crash(kind, firstFunction(PC, report), call, headline, excerpt(report, MAX_LINES));
         }
-        // Any other report is named after the constant part of its headline. Lockdep's headline is the same for many
-        // bugs, so the locks are added.
+        // Lockdep's headline is the same for many bugs, so the locks are added.
         String subject = Headlines.subject(headline);
         String locks = lockClasses(report);
         boolean isFromLockdep = headline.startsWith("WARNING:") && !locks.isEmpty();
@@ -153,7 +114,6 @@ final class Crashes {
         return crash(Failure.Kind.REPORT, subject, call, headline, excerpt(report, MAX_LINES));
     }
 
-    /** Returns the lines of a report that help to find the bug. */
     private static String excerpt(String report, int maxLines) {
         return report.lines()
                 .takeWhile(line -> !line.contains("[ end trace"))
@@ -166,10 +126,7 @@ final class Crashes {
         return new Failure(kind, subject, call, message, detail, /* mismatch= */ null, /* amount= */ 0);
     }
 
-    /**
-     * Returns the classes of the two locks in a lockdep report, the lock being acquired and the lock being held. Empty
-     * for any other report. They are sorted, since lockdep may see the two lock orders in either sequence.
-     */
+    /** Sorted, since lockdep may see the two lock orders in either sequence. Empty for any other report. */
     private static String lockClasses(String report) {
         return LOCK_CLASS
                 .matcher(report)
@@ -182,7 +139,6 @@ final class Crashes {
                 .collect(Collectors.joining(" and "));
     }
 
-    /** Returns the failure for a call that spins or sleeps forever. */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stalledStack().length > 0;
         if (spins) {
@@ -196,7 +152,6 @@ final class Crashes {
         return crash(Failure.Kind.STALL, firstFunction(FUNCTION, stack), call, "a call sleeps forever", stack);
     }
 
-    /** Returns the first stack dump that no program has provoked, or null. */
     private static @Nullable Failure stackDump(String console, int call) {
         Matcher dump = STACK_DUMP.matcher(console);
         while (dump.find()) {
@@ -209,7 +164,6 @@ final class Crashes {
         return null;
     }
 
-    /** Group 1 of the pattern's first match in a text; empty if there is none. */
     private static String firstFunction(Pattern function, String text) {
         Matcher matcher = function.matcher(text);
         return matcher.find() ? String.valueOf(matcher.group(1)) : "";

@@ -8,9 +8,6 @@ import java.util.List;
  * @param output the program's stdout and stderr, one character for each byte
  * @param log what the kernel printed, apart from a crash
  * @param waitStatus as from wait(2); negative if the program has not ended
- * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
- * @param exceededLimit the limit that has cut a run short, such as "4 MB of output"; empty if none has
- * @param descriptionOfChecks what was checked, for the report
  * @param rulesForReview the broken rules that only ask for review
  */
 public record Execution(
@@ -22,7 +19,6 @@ public record Execution(
         String descriptionOfChecks,
         List<String> rulesForReview) {
 
-    /** Whether the program has exited or was killed by a signal. */
     public boolean hasEnded() {
         return waitStatus >= 0;
     }

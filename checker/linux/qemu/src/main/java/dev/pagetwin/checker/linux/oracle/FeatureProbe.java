@@ -23,36 +23,22 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds out which optional features a kernel has, so that test programs use only what the kernel supports.
- *
- * <p>Most {@link Feature}s have a <i>probe</i>: a short program that uses the feature. It counts as present unless a
- * call of the probe is refused, the executor (our program in the guest) fails, or the probe fails to raise the
- * feature's counter in {@code /proc/vmstat}. A few features are decided from the guest's configuration instead.
- */
+/** Finds out which optional features a kernel has, by running their probes. */
 public final class FeatureProbe {
-    /** A setup is the first line of a program, and holds its settings. This setup leaves all at their defaults. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
-    /** The largest PMD-sized page that the guest has room for, in bytes. */
+    /** The largest PMD-sized page that the guest has room for. */
     private static final int MAX_HUGE_PAGE_BYTES = 32 << 20;
 
-    /**
-     * The errors of a kernel that has a feature, but forbids its use. A kernel that lacks a feature returns EINVAL,
-     * ENOSYS or the like.
-     */
+    /** A kernel that lacks a feature, rather than forbids it, returns EINVAL, ENOSYS or the like. */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
 
-    /** The features found, the work that the probes took, and the kernel instructions that they ran. */
     private record Probed(Capabilities features, long cost, BitSet coverage) {}
 
     private FeatureProbe() {}
 
     /**
-     * Probes every feature, each in a freshly reset VM. The result is cached with the kernel image.
-     *
-     * <p>The runner's cost and coverage steer the search for bugs. So the probes add to both even if their result comes
-     * from the cache. Otherwise the cache would change the course of the search.
+     * The runner's cost and coverage steer the search, so the probes add to both even if their result is cached.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -64,7 +50,6 @@ public final class FeatureProbe {
         return probed.features();
     }
 
-    /** Probes every feature. The cost and the coverage of the probes go into the result, and not into the runner. */
     private static Probed probeAndMeasure(Runner runner) {
         return runner.withoutAccounting(() -> {
             // In here, the runner's cost and coverage start from zero.
@@ -82,7 +67,7 @@ public final class FeatureProbe {
         int pageSize = vm.pageSize();
         Map<Feature, Reason> missing = new TreeMap<>();
         for (Feature feature : CallTable.features()) {
-            // A probe may depend on earlier results. For example, it needs a swap device that works.
+            // A probe may depend on earlier results, such as a swap device that works.
             Capabilities knownSoFar = new Capabilities(release, pageSize, missing, countsSlabsExactly);
             Reason reason = whyMissing(knownSoFar, feature, runner);
             if (reason != null) {
@@ -92,7 +77,6 @@ public final class FeatureProbe {
         return new Capabilities(release, pageSize, missing, countsSlabsExactly);
     }
 
-    /** The probes of the features that a kernel has, except for probes that make no calls. */
     public static List<Program> programs(Capabilities kernel) {
         return CallTable.features().stream()
                 .filter(kernel::has)
@@ -102,8 +86,7 @@ public final class FeatureProbe {
     }
 
     /**
-     * Whether the probe of a feature runs to its end and passes. This is stricter than {@link #features}, which counts
-     * a feature as present even if its probe hits a bug.
+     * Stricter than {@link #features}, which counts a feature as present even if its probe hits a bug.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -112,18 +95,13 @@ public final class FeatureProbe {
         return runner.run(probeProgram(kernel, feature)).isCompleted();
     }
 
-    /**
-     * Returns the probe of a feature. If the probe names no swap device, a working swap device is added to its setup.
-     */
     private static Program probeProgram(Capabilities kernel, Feature feature) {
-        // resolve() replaces placeholders, such as PMD for the folio order of a PMD mapping, by this kernel's values.
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
     }
 
-    /** Returns why the kernel lacks a feature, or null if the feature is present. */
     private static @Nullable Reason whyMissing(Capabilities kernel, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
             String obstacle = runner.image().whyOnlyOneCpu();
@@ -148,17 +126,13 @@ public final class FeatureProbe {
         return whyProbeFails(probe, feature.counter(), runner);
     }
 
-    /** Whether the text of a feature's probe has the placeholder for the folio order of a PMD mapping. */
     private static boolean usesPmdSizedPage(Feature feature) {
         return feature.probe().contains("PMD");
     }
 
     /**
-     * Runs a probe, and returns why its feature is missing, or null if the feature is present. A bug must not pass for
-     * a missing feature, or the search would avoid it. So the feature counts as present if the probe crashes the
-     * kernel, or ends early without a refusal or an error of the executor, our program in the guest.
-     *
-     * @param counter the counter in {@code /proc/vmstat} that the probe must raise; empty if there is none
+     * A bug must not pass for a missing feature, or the search would avoid it. So a crash, or an early end without a
+     * refusal or an error of the executor, counts as present, which is null.
      */
     private static @Nullable Reason whyProbeFails(Program probe, String counter, Runner runner) {
         runner.reset(probe.setup());
@@ -179,9 +153,7 @@ public final class FeatureProbe {
         return hasNoEffect ? new Reason(counter + " does not rise", Reason.Cause.NO_EFFECT) : null;
     }
 
-    /** Returns the first refusal of the probe's setup or of one of its calls, or null if there is none. */
     private static @Nullable Reason firstRefusal(Program probe, Trace trace) {
-        // In a trace, the setup has the number 0, and the calls count from 1.
         Reason refusal = whyRefused(probe.setup(), trace.completion(0));
         for (int i = 0; refusal == null && i < probe.calls().size(); i++) {
             refusal = whyRefused(probe.calls().get(i), trace.completion(i + 1));
@@ -189,7 +161,6 @@ public final class FeatureProbe {
         return refusal;
     }
 
-    /** Returns how the kernel has refused a call. Returns null if the call has succeeded, or has not completed. */
     private static @Nullable Reason whyRefused(Call call, Trace.@Nullable Completion completion) {
         if (completion == null) {
             return null;
@@ -211,7 +182,6 @@ public final class FeatureProbe {
         return null;
     }
 
-    /** Whether an error shows that the kernel has the feature, but forbids its use. */
     private static boolean meansForbidden(CallType type, String error) {
         if (type.mayReturnError()) {
             // The specification lets this call fail at any time, so its error proves nothing.
@@ -224,7 +194,6 @@ public final class FeatureProbe {
         return FORBIDDING_ERRORS.contains(error);
     }
 
-    /** Returns why hugetlb pages that span several contiguous PMDs cannot be tested, or null if they can. */
     private static @Nullable Reason whyNoGiganticPages(Capabilities kernel) {
         int giganticOrder = kernel.pmdOrder() + kernel.contOrder();
         if (giganticOrder > Arg.HUGETLB.max()) {
@@ -233,14 +202,13 @@ public final class FeatureProbe {
         return kernel.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
     }
 
-    /** Returns why hibernation cannot be tested, or null if it can. */
     private static @Nullable Reason whyNoHibernation(Capabilities kernel, Runner runner) {
         runner.reset(DEFAULT_SETUP);
         if (!runner.vm().read("/sys/power/disk").allText().contains("test_resume")) {
             return Reason.unavailable("/sys/power/disk does not offer test_resume");
         }
         // Real hardware loses its tags in hibernation, but QEMU keeps them, so our plugin clears them. That would also
-        // wipe the tags with which KASAN protects the kernel's own memory.
+        // wipe KASAN's tags.
         if (MemoryOptions.checksKernelTags(runner.vm())) {
             return Reason.unavailable("pagetwin would clear KASAN's tags too");
         }
@@ -251,7 +219,6 @@ public final class FeatureProbe {
         return hasSnapshots ? null : Reason.unavailable("needs snapshots");
     }
 
-    /** Returns a counter's line of {@code /proc/vmstat}, such as "pswpout 12"; empty if there is none. */
     private static String vmstatLine(Runner runner, String counter) {
         if (counter.isEmpty()) {
             return "";

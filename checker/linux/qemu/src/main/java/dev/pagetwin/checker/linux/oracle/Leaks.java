@@ -7,15 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The failures for the leak counters that have drifted. One leak moves many counters, so a report shows only the most
- * telling ones.
- *
- * @param reported a failure for each {@link LeakCounter#isPrimary} counter, or else one for the first counter
- * @param implied the failures for the other counters
- */
+/** One leak moves many counters, so only the primary ones, or else the first, are reported. The rest are implied. */
 record Leaks(List<Failure> reported, List<Failure> implied) {
-    /** Makes a failure of each counter's drift. Reclaimable slab caches are left out unless they are primary. */
+    /** Reclaimable slab caches are left out unless they are primary. */
     static Leaks of(Map<LeakCounter, Long> drift, Vm vm) {
         List<Failure> reported = new ArrayList<>();
         List<Failure> implied = new ArrayList<>();

@@ -9,12 +9,10 @@ import java.util.TreeMap;
 
 /** The committed files that are for kernels: programs of system calls, litmus tests and the lists of known bugs. */
 public final class LinuxCounterexamples {
-    /** The directory of these files, relative to the top of a checkout or archive. */
     public static final String DIRECTORY = "checker/linux/counterexamples";
 
     private LinuxCounterexamples() {}
 
-    /** The path of {@link #DIRECTORY}, in the same checkout, archive or jar as the model's counterexamples. */
     public static Path directory() {
         return Counterexamples.directory().resolveSibling(DIRECTORY);
     }

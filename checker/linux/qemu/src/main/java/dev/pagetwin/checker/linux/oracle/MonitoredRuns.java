@@ -9,17 +9,13 @@ import java.util.List;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs a user's own program in a guest, once or several times in a row, and collects the kernel's failures. The guest
- * reports what the kernel does in <i>slices</i> of a few million instructions, and a {@link SliceJudge} checks each.
- */
+/** Runs a user's own program once or several times, and has a {@link SliceJudge} check each slice of the trace. */
 final class MonitoredRuns {
     private static final int MEGABYTE = 1 << 20;
 
     /** The limit on the program's output and on the kernel's log, in characters. */
     static final int MAX_OUTPUT = 4 * MEGABYTE;
 
-    /** The wait status of a program that has not ended. */
     private static final long NOT_ENDED = -1;
 
     /** The guest reports the end of the whole program as the end of the call with this number. */
@@ -33,16 +29,13 @@ final class MonitoredRuns {
     private final SlicedMmuRules mmuRules;
     private final SliceJudge sliceJudge;
 
-    /** What the program has printed in its current run. */
     private final StringBuilder output = new StringBuilder();
 
-    /** The failures of all runs so far. */
     private final List<Failure> failures = new ArrayList<>();
 
     /** What the kernel has printed during its deferred work after the last run. */
     private String consoleAfterRun = "";
 
-    /** The limit that has cut the run short, such as "4 MB of output"; empty if no limit has. */
     private String exceededLimit = "";
 
     MonitoredRuns(Runner runner, long budget, SlicedMmuRules mmuRules) {
@@ -52,14 +45,10 @@ final class MonitoredRuns {
         this.sliceJudge = new SliceJudge(runner, mmuRules);
     }
 
-    /**
-     * Runs the program after a delay in microseconds. Returns its wait status, or a negative number if it has not
-     * ended.
-     */
+    /** {@code delay} is in microseconds. Returns the wait status, or a negative number if the program has not ended. */
     long runOnce(int delay, ProgramMonitor.Watcher watcher) {
         long limit = sliceJudge.instructionCount() + budget;
         output.setLength(0);
-        // The VM returns the trace in slices: the first from the start, and one from each continuation.
         Trace.Completion completion = judgeSlice(runner.vm().startExecutable(delay), /* isLast= */ false, watcher);
         while (completion == null && hasPassedSoFar()) {
             if (sliceJudge.instructionCount() > limit) {
@@ -82,7 +71,6 @@ final class MonitoredRuns {
         return completion == null ? NOT_ENDED : completion.seen().result();
     }
 
-    /** Judges one slice. If the program has ended in it, returns the completion with its wait status, and else null. */
     private Trace.@Nullable Completion judgeSlice(Trace slice, boolean isLast, ProgramMonitor.Watcher watcher) {
         output.append(slice.allText());
         Failure failure = sliceJudge.judge(slice, isLast);
@@ -98,7 +86,7 @@ final class MonitoredRuns {
         return slice.completion(WHOLE_PROGRAM_CALL);
     }
 
-    /** Reads the kernel's leak counters. If that crashes the kernel, adds the crash to the failures. */
+    /** A crash during the reading is added to the failures. */
     Usage readCounters() {
         CounterReading reading = CounterReader.readSettled(runner, consoleAfterRun);
         Failure crash = reading.crash();
@@ -108,22 +96,18 @@ final class MonitoredRuns {
         return reading.usage();
     }
 
-    /** Whether nothing has failed so far, and no limit was exceeded. */
     boolean hasPassedSoFar() {
         return failures.isEmpty() && mmuRules.breach() == null && exceededLimit.isEmpty();
     }
 
-    /** Returns what the latest run has printed. */
     String output() {
         return output.toString();
     }
 
-    /** Returns the kernel's log so far. */
     String kernelLog() {
         return sliceJudge.log();
     }
 
-    /** Returns a phrase for the report that says what has been checked so far. */
     String describeChecks() {
         return sliceJudge.describeChecks();
     }

@@ -17,34 +17,20 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page table entries of one process on a real kernel, after a call of a test program. {@link #check} verifies that:
+ * Checks one process's PTEs after a call: against their VMAs, the {@link ContpteRule}s, and the rule for hugetlb. With
+ * hugetlb, a page of the program is a huge page.
  *
- * <ul>
- *   <li>no PTE allows more than its VMA, and a PTE that user space can access is tagged if and only if its VMA is;
- *   <li>each contpte block keeps the {@link ContpteRule}s. Such a block is an aligned run of PTEs with the contiguous
- *       bit, which a TLB may cache as one entry;
- *   <li>if the first entry of a hugetlb page is invalid, its other entries agree with it.
- * </ul>
- *
- * <p>A <i>descriptor</i> is Arm's word for a page table entry. A <i>page</i> is a page of the program, which is a huge
- * page if the program uses hugetlb. With huge pages of order 4, for example, page 2 has the descriptors 32 to 47.
- *
- * @param descriptors the raw 64-bit entries, one for each base page in the address range that the program tests
- * @param memory the specification's view of the program: its settings, and the VMAs that it should have
- * @param mm the number of the process
+ * @param descriptors the raw entries, one for each base page of the program's range
  * @param pageSize in bytes
  */
 public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
     /** Bits 0 and 1, which are both set in a valid PTE. */
     private static final long VALID_PAGE = 3;
 
-    /** The contiguous bit, {@code PTE_CONT}. */
     private static final long CONTIGUOUS = 1L << 52;
 
-    /** The names of the rules and invariants that are checked with these tables. */
     public static final List<String> CHECKED_RULES = checkedNames();
 
-    /** Collects the names for {@link #CHECKED_RULES}. */
     private static List<String> checkedNames() {
         Set<String> names = new LinkedHashSet<>();
         for (ContpteRule rule : ContpteRule.values()) {
@@ -55,28 +41,19 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return List.copyOf(names);
     }
 
-    /** The order of the program's pages, which is 0 without hugetlb. */
     private int hugetlbOrder() {
         return memory.setup().get(Arg.HUGETLB);
     }
 
-    /** Whether a descriptor is a valid PTE with the contiguous bit. */
     public static boolean isContiguous(long descriptor) {
         return (descriptor & (VALID_PAGE | CONTIGUOUS)) == (VALID_PAGE | CONTIGUOUS);
     }
 
-    /**
-     * Checks each PTE against its VMA, each contpte block and each hugetlb page. Returns the first failure, or null.
-     *
-     * @param call the number of the call to which a failure is attributed
-     * @param onChecked gets the name of each rule that was checked, for statistics
-     */
     @Nullable
     Failure check(int call, Consumer<String> onChecked) {
         int basePages = memory.pages() << hugetlbOrder();
         int end = Math.min(descriptors.length, basePages);
-        // An "unchecked" program makes calls that the specification does not define, so its VMAs are not known. Only
-        // the rule for hugetlb can be checked for it.
+        // The VMAs of an unchecked program are not known, so only the rule for hugetlb can be checked.
         Failure failure = memory.isUnchecked() ? null : checkPtes(end, call, onChecked);
         if (failure == null && hugetlbOrder() > 0) {
             int hugePages = end >> hugetlbOrder();
@@ -85,9 +62,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return failure;
     }
 
-    /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
-        // A block is checked at its first contiguous PTE. This index keeps its other PTEs from checking it again.
+        // A block is checked once, at its first contiguous PTE.
         int endOfLastBlock = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> hugetlbOrder();
@@ -100,7 +76,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             if (i >= endOfLastBlock && isContiguous(descriptors[i])) {
                 int blockStart = startOfBlock(i);
                 endOfLastBlock = blockStart + Capabilities.blockPages(pageSize);
-                // The block may reach beyond the pages under test. Only the part that was recorded is checked.
+                // The block may reach beyond the pages that were recorded.
                 ContpteRule broken = firstBrokenRule(blockStart, Math.min(endOfLastBlock, end), onChecked);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
@@ -111,7 +87,6 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /** Says how a PTE's permissions or memory type conflict with its VMA, or returns null. */
     private static @Nullable String conflictWithVma(Descriptor pte, Vma vma) {
         if (!vma.permits(pte.writable() ? Vma.Flag.WRITE : Vma.Flag.READ)) {
             return "the PTE allows " + (pte.writable() ? "writes" : "reads") + ", the VMA does not";
@@ -122,11 +97,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /**
-     * Returns the index at which the contpte block around an entry starts. Index 0 need not be the start of a block,
-     * but a page table boundary always is. With blocks of 16 and a boundary at index 3, blocks start at -13, 3, 19 and
-     * so on.
-     */
+    /** Index 0 need not start a block, but a page table boundary always does. The result may be negative. */
     private int startOfBlock(int index) {
         int pagesBelowBoundary = memory.setup().get(Arg.BELOW);
         int indexOfBoundary = pagesBelowBoundary << hugetlbOrder();
@@ -134,11 +105,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return index - offsetInBlock;
     }
 
-    /**
-     * Checks the contpte block with the descriptors from {@code first} up to {@code end}. Returns the first rule that
-     * the block breaks, or null. {@code first} is negative if the block starts before the pages under test. Entries
-     * with a negative index count as invalid.
-     */
+    /** {@code first} is negative if the block starts before the pages under test. Those entries count as invalid. */
     private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> onChecked) {
         List<@Nullable Descriptor> block = new ArrayList<>();
         for (int i = first; i < end; i++) {
@@ -153,12 +120,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /** Checks that the entries of a hugetlb page agree with each other, if the first is invalid. */
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> onChecked) {
         int descriptorsPerPage = 1 << hugetlbOrder();
         for (int page = 0; page < pages; page++) {
             int first = page * descriptorsPerPage;
-            // The first descriptor of the huge page decides whether the rule applies to that page.
             if (HugetlbRule.applies(descriptors[first])) {
                 onChecked.accept(HugetlbRule.TITLE);
                 if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {

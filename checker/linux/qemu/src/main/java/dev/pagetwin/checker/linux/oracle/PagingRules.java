@@ -16,30 +16,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks two rules about which pages of a test program a kernel keeps in memory:
- *
- * <ul>
- *   <li>A <i>full reclaim</i>, which asks the kernel to reclaim all pages, leaves no page of the program resident. This
- *       rule applies only if swap has room, nothing is locked or pinned, and the program has no file on a disk.
- *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked, unless it is the zero page.
- * </ul>
- *
- * <p>A program turns the rules on with the setting {@code settled=checked}, which also drains the LRU batches before
- * each call. The program's {@code observe} calls report the state of its pages, and the rules judge these reports.
- *
- * <p>Released kernels sometimes break both rules. So a broken rule counts against a patch only if the unpatched kernel
- * keeps the rule in the same program.
+ * Checks two rules on what {@code observe} reports under {@code settled=checked}, which drains the LRU batches. A full
+ * reclaim leaves no page resident, and a present small page in a locked VMA is mlocked. Released kernels sometimes
+ * break both, so a broken rule counts only if the base keeps it.
  */
 public final class PagingRules {
-    /** A full reclaim asks for this many extra pages, to cover the executor: our process that makes the calls. */
+    /** A full reclaim asks for this many extra pages, to cover the executor. */
     private static final int EXECUTOR_PAGES = 256;
 
     /** The extra time that a full reclaim gets, so that it can visit every page. */
     private static final int FULL_RECLAIM_MICROSECONDS = 100_000;
 
     /**
-     * The arguments that make a program unfit for the rules. With UNCHECKED, the VMAs are not known. With HUGETLB or
-     * DEVICE, the pages are on no LRU list. With the others, a call may end half-way.
+     * With UNCHECKED, the VMAs are not known. With HUGETLB or DEVICE, the pages are on no LRU list. With the others, a
+     * call may end half-way.
      */
     private static final Set<Arg> UNFIT_ARGS =
             EnumSet.of(Arg.UNCHECKED, Arg.HUGETLB, Arg.DEVICE, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.LIMIT);
@@ -56,17 +46,14 @@ public final class PagingRules {
 
     private PagingRules() {}
 
-    /** Whether a failure reports that one of the two rules is broken. */
     public static boolean isPagingFailure(Failure failure) {
         return PAGING_FAILURES.contains(failure.kind());
     }
 
-    /** Whether the rules could judge this program if it turned them on. */
     public static boolean canJudge(Program program) {
         return UNFIT_ARGS.stream().noneMatch(program::uses);
     }
 
-    /** Returns the call for a full reclaim. {@code memory} is the specification's view of the program's VMAs. */
     public static Call fullReclaim(Memory memory) {
         int pages = EXECUTOR_PAGES + (int) vmas(memory).filter(Vma::mapped).count();
         return Call.of(CallType.RECLAIM)
@@ -75,9 +62,8 @@ public final class PagingRules {
     }
 
     /**
-     * Whether a full reclaim after this program must free every page. Pages may stay if swap can run out, or if a page
-     * may be pinned or locked. They may also stay if the program has a file on a disk, since reclaim does not write
-     * dirty file pages.
+     * Pages may stay if swap can run out, if they may be pinned or locked, or if the file is on a disk, since reclaim
+     * does not write dirty file pages.
      */
     public static boolean mustReclaimAll(Program program, Memory memory) {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
@@ -89,12 +75,10 @@ public final class PagingRules {
         return !mayLackSwap && !mayPin && !hasFileOnDisk && !hasLockedVma(memory);
     }
 
-    /** Whether the rule on mlock has any page to judge. */
     public static boolean hasLockedVma(Memory memory) {
         return vmas(memory).anyMatch(vma -> vma.has(Vma.Flag.LOCKED));
     }
 
-    /** The VMA at each page of each live process. */
     private static Stream<Vma> vmas(Memory memory) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::isAlive)
@@ -102,12 +86,7 @@ public final class PagingRules {
                 .flatMap(mm -> IntStream.range(0, memory.pages()).mapToObj(va -> memory.vma(mm, va)));
     }
 
-    /**
-     * Judges the pages that a call has reported. Returns null if they keep the rules, or if the rules do not apply.
-     *
-     * @param number the number of the call, counted from 1
-     * @param memory the VMAs at that call
-     */
+    /** {@code number} counts calls from 1. {@code memory} has the VMAs at that call. */
     static @Nullable Failure check(Program program, Trace trace, int number, Memory memory) {
         Call call = program.calls().get(number - 1);
         // With the argument VIEW, an observe call gives another kind of report than its usual one.
@@ -135,7 +114,6 @@ public final class PagingRules {
         return null;
     }
 
-    /** Whether the last call, apart from {@code observe} calls, is a full reclaim. */
     private static boolean endsInFullReclaim(Program program, Memory memory) {
         Call last = program.setup();
         for (Call call : program.calls()) {
@@ -147,22 +125,16 @@ public final class PagingRules {
         return last.type() == CallType.RECLAIM && last.len() >= full.len() && last.get(Arg.WAIT) >= full.get(Arg.WAIT);
     }
 
-    /**
-     * Whether a page still takes up a frame. "present" comes from pagemap, and "resident" from mincore(2). The zero
-     * page and special pages are present, and guard markers are resident, but none of these takes up a frame.
-     */
+    /** The zero page and special pages are present, and guard markers resident, but none takes up a frame. */
     private static boolean takesMemory(PageState page) {
         return page.has("present")
                 ? !page.has("zero") && !page.has("special")
                 : page.has("resident") && !page.has("guard");
     }
 
-    /** Whether a present small page in a locked VMA is not mlocked. */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
-        // A kernel without /proc/kpageflags shows no flags, so "mlocked" would always seem to be missing. We recognise
-        // such a kernel by the lack of "uptodate", which an ordinary mapped page has.
+        // Without /proc/kpageflags, "mlocked" would always seem missing. So would "uptodate", which a mapped page has.
         boolean showsFlags = page.has("uptodate");
-        // "head" and "tail" mark the pages of a large folio.
         boolean isKnownSmallPage = showsFlags && !page.has("head") && !page.has("tail");
         return vma.has(Vma.Flag.LOCKED)
                 && page.has("present")

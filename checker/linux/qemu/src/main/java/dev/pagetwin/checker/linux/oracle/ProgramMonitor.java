@@ -12,43 +12,24 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a user's own program in a guest, and watches the kernel meanwhile. The program's calls are unknown, so their
- * results cannot be judged. Instead:
- *
- * <ol>
- *   <li>The program runs once, while {@link MonitoredRuns} looks for crashes, broken TLB rules and broken invariants.
- *   <li>If nothing has failed, the program is repeated while one of the kernel's leak counters grows, such as the
- *       number of objects in a slab cache, but at most {@link Runner#LEAK_READINGS} times.
- *   <li>If a TLB rule was broken, a second pass repeats all of this. It collects the kernel stacks for the report,
- *       which the first pass did not keep.
- * </ol>
+ * Runs a user's own program, whose calls are unknown, and watches for crashes, broken rules and leaks. After a broken
+ * TLB rule, a second pass collects the kernel stacks that the first did not keep.
  */
 public final class ProgramMonitor {
-    /** Matches /proc/meminfo if some page is hardware-poisoned. */
     private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
 
-    /**
-     * To vary a run, a caller delays the program's start by 0, 1, 2 or more of these steps. A step is not a whole
-     * number of timer ticks, so with each delay the timer interrupts hit the program at other places.
-     */
+    /** Not a whole number of timer ticks, so that with each delay the interrupts hit the program at other places. */
     private static final int DELAY_STEP_MICROSECONDS = 412_300;
 
-    /**
-     * The first run whose reading can clear a counter of suspicion. The second run frees memory that the first has left
-     * behind, which could hide a small leak.
-     */
+    /** The first run that can clear a counter. The second frees what the first has left, which could hide a leak. */
     private static final int FIRST_STEADY_RUN = 3;
 
-    /** A listener for the progress and the output of a run. It can also interrupt the run. */
     @FunctionalInterface
     public interface Watcher {
-        /** Gets the number of instructions that have run so far. Returns false to interrupt the run. */
+        /** Gets the number of instructions so far. Returns false to interrupt the run. */
         boolean shouldContinue(long instructions);
 
-        /**
-         * Gets what the program has printed lately, one character for each byte. Called only during the first
-         * run, and only while nothing has failed.
-         */
+        /** Gets new output, one character for each byte. Called only in the first run, while nothing has failed. */
         default void onOutput(String text) {}
     }
 
@@ -58,7 +39,6 @@ public final class ProgramMonitor {
     private final SlicedMmuRules mmuRules;
     private final MonitoredRuns runs;
 
-    /** The leaks that {@link #checkLeaks} has found. */
     private final List<Failure> leaks = new ArrayList<>();
 
     private ProgramMonitor(Runner runner, long budget, Watcher watcher, SlicedMmuRules mmuRules) {
@@ -69,12 +49,10 @@ public final class ProgramMonitor {
     }
 
     /**
-     * Runs the user's program, which is already in the guest's file system, from the state right after the boot. Adds
-     * the kernel code that runs to the runner's coverage.
+     * Runs the program, which must be in the guest, from the initial state. Adds to the runner's coverage.
      *
-     * @param delaySteps the delay before the program starts, in units of {@link #DELAY_STEP_MICROSECONDS}
-     * @param checksLeaks whether to repeat the program for as long as a leak counter grows
-     * @param budget the number of instructions that each run of the program may take
+     * @param delaySteps in units of {@link #DELAY_STEP_MICROSECONDS}
+     * @param budget in instructions for each run
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
     public static Execution run(Runner runner, int delaySteps, boolean checksLeaks, long budget, Watcher watcher) {
@@ -90,15 +68,13 @@ public final class ProgramMonitor {
         return new ProgramMonitor(runner, budget, progressOnly, secondPass).execute(delaySteps, checksLeaks);
     }
 
-    /** Runs the program, and then checks for leaks if asked to. */
     private Execution execute(int delaySteps, boolean checksLeaks) {
         runner.vm().reset();
         Usage usageAtBoot = checksLeaks ? runs.readCounters() : Usage.NONE;
         // Reading the counters has changed the guest, so go back to the state after the boot.
         runner.vm().reset();
         long waitStatus = runs.runOnce(delaySteps * DELAY_STEP_MICROSECONDS, watcher);
-        // The report is about the first run. So save its output and its totals before the leak check repeats the
-        // program.
+        // The report is about the first run, so save its output before the leak check repeats the program.
         String firstOutput = runs.output();
         String firstLog = runs.kernelLog();
         String checksText = runs.describeChecks();
@@ -117,13 +93,9 @@ public final class ProgramMonitor {
                 mmuRules.rulesForReview());
     }
 
-    /**
-     * Repeats the program for as long as a leak counter keeps moving. If a counter never stops, records a
-     * leak. Returns a phrase for the report that says what was checked.
-     */
+    /** Returns a phrase for the report that says what was checked. */
     private String checkLeaks(Usage usageAtBoot) {
-        // Read the counters before hasPoisonedPages() reads /proc/meminfo. Reading a file may trigger a warning that is
-        // printed only once, and only readCounters() checks for warnings.
+        // Before hasPoisonedPages(): a read may trigger a one-time warning, and only readCounters() checks for that.
         Usage usage = runs.readCounters();
         if (runs.hasPassedSoFar() && hasPoisonedPages()) {
             // A poisoned page is never used again, so it would look like a leak.
@@ -136,24 +108,21 @@ public final class ProgramMonitor {
             Usage afterRun = runAgainAndReadCounters();
             runCount++;
             if (afterRun == null) {
-                // Something has gone wrong, so no leak can be proved.
                 suspects.clear();
                 break;
             }
             Map<LeakCounter, Long> latest = afterRun.driftSince(usage);
             usage = afterRun;
             if (runCount >= FIRST_STEADY_RUN) {
-                // Stop suspecting the counters that have stood still.
                 suspects.keySet().retainAll(latest.keySet());
             }
             suspects.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
         }
-        // One leak moves many counters, so reported() has only the most telling ones.
         leaks.addAll(Leaks.of(suspects, runner.vm()).reported());
         return "leak check over " + Phrases.count(runCount, "run");
     }
 
-    /** Returns the counters after one more run, or null if the run or the reading has gone wrong. */
+    /** Null if the run or the reading has gone wrong. */
     private @Nullable Usage runAgainAndReadCounters() {
         Watcher progressOnly = watcher::shouldContinue;
         runs.runOnce(/* delay= */ 0, progressOnly);

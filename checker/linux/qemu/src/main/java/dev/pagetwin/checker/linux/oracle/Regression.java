@@ -20,37 +20,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds regressions: things that work on the base, which is the kernel without the patch, and no longer work on the
- * patched kernel. The specification allows many results, so checking one kernel alone cannot find these. This class
- * therefore compares the runs of one test program on both kernels. A regression is one of these:
- *
- * <ul>
- *   <li>a call does worse than on the base: for example, it fails or reads other data. {@link Compatibility} decides
- *       which differences are acceptable;
- *   <li>the program completes on the base, and <i>ends early</i> with the patch: it stops without a failure, for
- *       example because the kernel refuses its settings. A stop that may be due to chance, as after a race, does not
- *       count;
- *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them. These rules say that a full
- *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
- * </ul>
- *
- * <p>A run on the base costs time, so most callers ask {@link #needsRunOnBase} before {@link #findBetween}.
+ * Finds what works on the base but not with the patch, which the specification alone cannot: a call that does worse by
+ * {@link Compatibility}, an early end that is not due to chance, or broken {@link PagingRules}. A run on the base costs
+ * time, so most callers ask {@link #needsRunOnBase} first.
  */
 public final class Regression {
-    /** The setup, which applies a program's settings, is call 0 in a trace. The other calls count from 1. */
     private static final int SETUP_CALL = 0;
 
     private Regression() {}
 
-    /**
-     * Whether a run on the patched kernel may show a regression, so that it is worth running the program on the base.
-     * That is so if it ends early, breaks a paging rule, or has a result that only a comparison can judge.
-     *
-     * @param first the first call to look at, counted from 1
-     */
+    /** {@code first} is the first call to look at, counted from 1. */
     public static boolean needsRunOnBase(Outcome outcome, int first) {
         Program program = outcome.program();
-        // Calls can be compared only up to the first failure, and only as far as comparableCalls() allows.
         int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
         for (int number = first; number <= last; number++) {
             Trace.Completion completion = outcome.trace().completion(number);
@@ -64,10 +45,7 @@ public final class Regression {
         return endsEarly(outcome) || pagingFailureOf(outcome) != null;
     }
 
-    /**
-     * Whether only a comparison with the base can judge what a call has observed. For example, the specification allows
-     * a call to fail, but it is a regression if the same call succeeds on the base.
-     */
+    /** For example, the specification lets a call fail, but that is a regression if it succeeds on the base. */
     private static boolean needsComparison(Program program, Call call, Observation seen) {
         boolean isMeantToFail = call.has(Arg.ERROR);
         boolean failsUnexpectedly = seen.result() < 0 && !isMeantToFail;
@@ -80,10 +58,7 @@ public final class Regression {
         return failsUnexpectedly || readsTooLittleOfPagemap || hasUnpredictedValue || passesTaggedAddress;
     }
 
-    /**
-     * Compares the runs of one program, and returns the first regression or null. Calls from the first failure on are
-     * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
-     */
+    /** Calls from the first failure on are not compared. */
     public static @Nullable Failure findBetween(Outcome base, Outcome patched) {
         Violation worseCall = Compatibility.regression(
                 patched.program(), comparableObservations(base), comparableObservations(patched));
@@ -97,7 +72,6 @@ public final class Regression {
         return endsEarly(patched) ? earlyEndFailure(patched) : pagingFailureOf(patched);
     }
 
-    /** The failure for a call that does worse than on the base; null if the base itself is wrong. */
     private static @Nullable Failure worseCallFailure(Outcome patched, Violation violation) {
         Violation.Mismatch mismatch = violation.mismatch();
         if (baseReadsStaleMemory(mismatch)) {
@@ -110,8 +84,7 @@ public final class Regression {
     }
 
     /**
-     * Whether the base itself has read garbage. pagetwin fills free pages with {@code STALE_DATA} and {@code
-     * STALE_TAG}, so these values reveal uninitialised memory. {@code TORN} stands for a mix of bytes that no program
+     * {@code STALE_DATA} and {@code STALE_TAG} reveal uninitialised memory. {@code TORN} is a mix that no program
      * writes.
      */
     private static boolean baseReadsStaleMemory(Violation.Mismatch mismatch) {
@@ -128,12 +101,11 @@ public final class Regression {
         return mismatch.allowed().get(0);
     }
 
-    /** Whether a run has stopped without a failure, and chance cannot be the reason. */
     private static boolean endsEarly(Outcome outcome) {
         return outcome.whyAbandoned() != null && !hasStartedUnpredictableCall(outcome) && !lacksHugePages(outcome);
     }
 
-    /** Whether an abandoned run got as far as a call whose effect can differ between two correct kernels. */
+    /** A call is unpredictable if its effect can differ between two correct kernels. */
     private static boolean hasStartedUnpredictableCall(Outcome abandoned) {
         Program program = abandoned.program();
         // The calls that have passed, and the call at which the run has stopped.
@@ -147,7 +119,7 @@ public final class Regression {
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
     }
 
-    /** Whether the setup could not fill the hugetlb pool. That depends on which frames happen to be free. */
+    /** Whether the setup can fill the hugetlb pool depends on which frames happen to be free. */
     private static boolean lacksHugePages(Outcome outcome) {
         Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
         return outcome.program().setup().has(Arg.HUGETLB)
@@ -155,13 +127,11 @@ public final class Regression {
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
     }
 
-    /** The failure for a program that ends early on the patched kernel alone. */
     private static Failure earlyEndFailure(Outcome patched) {
         String reason = String.valueOf(patched.whyAbandoned());
         return failure(reason, Failure.NO_CALL, "the program completes only on the base", /* mismatch= */ null);
     }
 
-    /** The run's failure if that is a broken paging rule, and else null. */
     private static @Nullable Failure pagingFailureOf(Outcome outcome) {
         Failure failure = outcome.failure();
         return failure != null && PagingRules.isPagingFailure(failure) ? failure : null;
@@ -172,18 +142,12 @@ public final class Regression {
                 Failure.Kind.REGRESSION, subject, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
     }
 
-    /**
-     * Whether a failure says that a program completes only on the base. The subject of such a failure is the reason why
-     * the patched run was abandoned.
-     */
+    /** The subject of an early end is the reason why the patched run was abandoned. */
     public static boolean isEarlyEnd(Failure failure) {
         return failure.kind() == Failure.Kind.REGRESSION && failure.call() == Failure.NO_CALL;
     }
 
-    /**
-     * Whether a run shows a regression that was found earlier: the same wrong value, or the same early end. This needs
-     * no run on the base.
-     */
+    /** Whether a run shows the same wrong value or early end again. This needs no run on the base. */
     public static boolean isShownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
             return outcome.whyAbandoned() != null && regression.sameAs(earlyEndFailure(outcome));
@@ -196,7 +160,6 @@ public final class Regression {
         return hasSameWrongValue(completion.seen(), mismatch);
     }
 
-    /** Whether a call has observed the wrong result, fault, data or tag that a mismatch describes. */
     private static boolean hasSameWrongValue(Observation seen, Violation.Mismatch mismatch) {
         if (mismatch.kind() == Violation.Kind.WRONG_RESULT) {
             return seen.result() == mismatch.found();
@@ -210,11 +173,9 @@ public final class Regression {
             return access.fault() == mismatch.foundFault();
         }
         Field field = mismatch.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
-        // The run must have read the same wrong data or tag from the same 16-byte granule.
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
-    /** Whether a run has no failure, and each of its calls has returned without an error or a signal. */
     public static boolean allCallsSucceed(Outcome outcome) {
         List<Observation> observations = comparableObservations(outcome);
         return observations.size() == outcome.program().calls().size()
@@ -225,10 +186,7 @@ public final class Regression {
         return call.result() >= 0 && call.pages().stream().allMatch(page -> page.fault() == Fault.NONE);
     }
 
-    /**
-     * The number of calls before the first failure. A failure that names no call may have come from any call, so the
-     * number is then 0.
-     */
+    /** A failure that names no call may have come from any call, so the number is then 0. */
     private static int callsBeforeFailure(Outcome outcome) {
         int calls = outcome.program().calls().size();
         for (Failure failure : outcome.failures()) {
@@ -237,7 +195,6 @@ public final class Regression {
         return calls;
     }
 
-    /** Returns what each call before the first failure has observed, in a form that can be compared between kernels. */
     private static List<Observation> comparableObservations(Outcome outcome) {
         List<Call> calls = outcome.program().calls().subList(0, callsBeforeFailure(outcome));
         return ComparableObservations.of(calls, outcome.trace());

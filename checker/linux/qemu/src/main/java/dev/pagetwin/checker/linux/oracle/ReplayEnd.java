@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.oracle;
 
-/** How the replay of a counterexample has ended. */
 public enum ReplayEnd {
     /** Every call ran, and no oracle objected. */
     COMPLETED,

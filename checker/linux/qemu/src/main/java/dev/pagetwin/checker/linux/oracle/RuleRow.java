@@ -7,29 +7,21 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One row of the table that pagetwin prints about its rules for page tables and TLBs. A row says how the rule is
- * checked on a real kernel and in the Java model. It also names <i>seeded bugs</i>: deliberate bugs that break the
- * rule, and so show that the check works.
+ * How a rule for page tables and TLBs is checked, and which seeded bugs show that the check works.
  *
- * @param name the rule's title
- * @param sentence the rule in words
- * @param onKernels how the rule is checked on a real kernel
- * @param bug the kernel's seeded bug, by the name of its entry in {@code checker/linux/bench/cases.toml}
- * @param modelBug the name of the model's seeded bug; empty if there is none
- * @param model a phrase that says how the model is checked for this rule, or why it is not; see {@link #inModel}
+ * @param bug an entry of {@code checker/linux/bench/cases.toml}
+ * @param modelBug empty if there is none
+ * @param model says how the model is checked for this rule, or why it is not
  */
 public record RuleRow(String name, String sentence, KernelCheck onKernels, String bug, String modelBug, String model) {
     // Common phrases for the component "model".
 
-    /** The model is checked by the same rule as a kernel. */
     private static final String BY_SAME_RULE = "by the same rule";
 
-    /** Breaking the rule is not a failure. The report only asks the user to review it. */
     private static final String ONLY_FOR_REVIEW = "it only asks for review";
 
     private static final String BY_COMPARISON = "by comparing PTEs and folios with the specification";
 
-    /** A row for each {@link MmuRule}, and one for the rule for hugetlb. */
     public static final List<RuleRow> ALL = Stream.concat(
                     Stream.of(MmuRule.values()).map(RuleRow::of),
                     Stream.of(new RuleRow(
@@ -46,10 +38,6 @@ public record RuleRow(String name, String sentence, KernelCheck onKernels, Strin
         this(rule.title(), rule.sentence(), rule.onKernels(), "trial." + kernelBug, modelBug, model);
     }
 
-    /**
-     * Returns the row of a rule. After the rule come the kernel's seeded bug, the model's seeded bug or "", and the
-     * phrase about the model. Some of the kernel's bugs are named after the rule's title.
-     */
     private static RuleRow of(MmuRule rule) {
         return switch (rule) {
             case BREAK_BEFORE_MAKE -> new RuleRow(rule, "contpte-no-flush", "convert-forgets-flush", BY_SAME_RULE);
@@ -69,7 +57,6 @@ public record RuleRow(String name, String sentence, KernelCheck onKernels, Strin
         };
     }
 
-    /** Says how the model is checked for this rule, such as {@code not in the model: it has no hugetlb}. */
     public String inModel() {
         if (model.equals(ONLY_FOR_REVIEW)) {
             return "in the model too; " + model;

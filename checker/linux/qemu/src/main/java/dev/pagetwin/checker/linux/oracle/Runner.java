@@ -19,40 +19,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Runs test programs on one kernel image in QEMU, and checks each run. The search for failures uses this class, and so
- * does the code that confirms and shrinks failing programs. Not thread-safe.
- *
- * <p>A {@link Program} is a setup, which chooses settings such as the swap device, and a list of calls. The <i>initial
- * state</i> is the guest right after its boot. There are four ways to run a program:
- *
- * <ul>
- *   <li>{@link #run} starts from the initial state, and looks for crashes, wrong values and broken TLB rules;
- *   <li>{@link #runWithLeakCheck} does the same, and then repeats the program to look for leaks;
- *   <li>{@link #runNext} starts from the state that the previous program has left;
- *   <li>{@link #pauseAfter(Program)} stops after a program's calls, and {@link #resume} tries further calls.
- * </ul>
- *
- * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer. The runner also
- * adds up the work of the runs without a pause ({@link #cost()}), and which kernel code all runs have reached ({@link
- * #coverage()}).
- *
- * <p>Every method that needs the guest boots a VM if necessary. So it throws {@link Crash} if the kernel crashes before
- * any call, and {@link GuestException} if QEMU fails.
+ * Runs test programs on one kernel image, and checks each run. Runs from the initial state are deterministic. A method
+ * that needs the guest boots one, so it throws {@link Crash} if the kernel crashes before any call, and
+ * {@link GuestException} if QEMU fails. Not thread-safe.
  */
 public final class Runner implements AutoCloseable {
-    /**
-     * How often the leak check must see a counter grow before it reports a leak. A cache fills once or a few times,
-     * whereas a leak keeps growing.
-     */
+    /** How often a counter must grow to be a leak. A cache fills a few times, whereas a leak keeps growing. */
     public static final int LEAK_READINGS = 6;
 
-    /** Replaces {@link #LEAK_READINGS} in a short check, which is enough to suspect a leak or to guide shrinking. */
+    /** Enough to suspect a leak or to guide shrinking. */
     public static final int FEW_LEAK_READINGS = 2;
 
-    /** The setup without any settings. A setup is stored as a {@link Call}, whose arguments are the settings. */
     static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
-    /** The {@link #cost()} of starting a program. */
     private static final int START_COST = 5;
 
     /** One unit of {@link #cost()}: the number of instructions that an average call executes. */
@@ -67,15 +46,11 @@ public final class Runner implements AutoCloseable {
     private final BootedVms vms;
     private final TraceJudge traceJudge;
 
-    /**
-     * For each setup, the leak counters (such as the objects in each slab cache) after that setup and no calls. All
-     * {@link LeakDetector}s share this cache.
-     */
+    /** The leak counters after each setup and no calls. All {@link LeakDetector}s share this cache. */
     private final Map<Call, Usage> usageAfterSetup = new HashMap<>();
 
     private long cost;
 
-    /** Creates a runner, which boots the image when it is first used. */
     public Runner(Vm.Image image) {
         this.image = image;
         this.vms = new BootedVms(image, coverage, errorsBetweenPrograms);
@@ -89,12 +64,7 @@ public final class Runner implements AutoCloseable {
         return run(/* earlier= */ List.of(), program, /* profile= */ false);
     }
 
-    /**
-     * Runs the {@code earlier} programs and then a program, without a leak check. If an earlier program crashes the
-     * kernel, returns the outcome of that program.
-     *
-     * @param profile whether the trace records the timing of each call
-     */
+    /** If an earlier program crashes the kernel, returns the outcome of that program. */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
         if (vms.hasSnapshotAfter(earlier)) {
             // The previous run had the same earlier programs, so skip them.
@@ -114,16 +84,11 @@ public final class Runner implements AutoCloseable {
         return runNext(program, profile);
     }
 
-    /** Runs a program from the initial state, and then checks for leaks. */
     public Outcome runWithLeakCheck(Program program) {
         return runWithLeakCheck(/* earlier= */ List.of(), program, LEAK_READINGS);
     }
 
-    /**
-     * Runs a program after earlier ones, and then lets a {@link LeakDetector} repeat them all.
-     *
-     * @param readings how often a counter must be seen to move before it counts as a leak; at least 2
-     */
+    /** {@code readings}, at least 2, is how often a counter must move to count as a leak. */
     public Outcome runWithLeakCheck(List<Program> earlier, Program program, int readings) {
         List<Program> programs =
                 Stream.concat(earlier.stream(), Stream.of(program)).toList();
@@ -141,21 +106,15 @@ public final class Runner implements AutoCloseable {
         return outcome.withLeaks(leaks);
     }
 
-    /** Returns a detector for the leaks of programs that run one after the other. */
     public LeakDetector leakDetector(List<Program> programs) {
         return new LeakDetector(this, usageAfterSetup, programs);
     }
 
-    /**
-     * Runs a program in the state that the previous program has left, without a leak check.
-     *
-     * @param profile whether the trace records the timing of each call
-     */
+    /** Runs a program in the state that the previous one has left. */
     public Outcome runNext(Program program, boolean profile) {
         vms.select(program.setup());
         Trace trace = vm().run(program, profile);
-        // Only programs that hibernate ask for the large RAM. QEMU runs their instructions faster than usual, so each
-        // instruction counts for less.
+        // Only programs that hibernate ask for the large RAM.
         int speedup = program.setup().is(Arg.RAM, "large") ? HIBERNATION_SPEEDUP : 1;
         cost += costOf(trace) / speedup;
         return traceJudge.judge(program, trace);
@@ -164,8 +123,7 @@ public final class Runner implements AutoCloseable {
     // Pausing a program, to try several continuations from one snapshot.
 
     /**
-     * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
-     * tells whether it got that far. Until the next reset, pausing the same program again only restores a snapshot.
+     * Runs a program from the initial state, and pauses it. Until the next reset, a repeat only restores a snapshot.
      */
     public Outcome pauseAfter(Program program) {
         Outcome cached = vms.outcomePausedInSnapshot();
@@ -181,11 +139,7 @@ public final class Runner implements AutoCloseable {
         return outcome;
     }
 
-    /**
-     * Runs an earlier program to its end, lets the kernel finish its deferred work, and then runs and pauses a program
-     * like {@link #pauseAfter(Program)}. If the kernel crashes before that program starts, returns the outcome of the
-     * earlier program.
-     */
+    /** The kernel settles between the two. If it crashes before the second starts, returns the earlier outcome. */
     public Outcome runEarlierThenPauseAfter(Program earlier, Program program) {
         reset(program.setup());
         Outcome ofEarlier = runNext(earlier, /* profile= */ false);
@@ -198,8 +152,8 @@ public final class Runner implements AutoCloseable {
         }
         Outcome outcome = runAndPause(program);
         if (outcome.isPaused()) {
-            // The caller can go back to this snapshot. It is not recorded in vms, because pauseAfter(program) must not
-            // reuse a state that the earlier program has changed.
+            // Not recorded in vms, because pauseAfter(program) must not reuse a state that the earlier program has
+            // changed.
             vm().save();
         }
         return outcome;
@@ -211,44 +165,36 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Continues a paused program, and pauses it again.
+     * Continues a paused program with the calls that {@code program} appends, and pauses it again.
      *
-     * @param program the paused program with further calls appended
-     * @param unchecked whether to ignore what the calls observe. That is for calls whose result the specification does
-     *     not define. Crashes and broken rules still count
+     * @param unchecked ignores what the calls observe. Crashes and broken rules still count
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = runRemainingCalls(program, /* profile= */ false);
         return traceJudge.judge(unchecked ? program.asUnchecked() : program, trace);
     }
 
-    /** Like {@link #resume} with {@code unchecked}, but also records the timing of each call in the trace. */
     public Outcome resumeUncheckedWithTiming(Program program) {
         Trace trace = runRemainingCalls(program, /* profile= */ true);
         return traceJudge.judge(program.asUnchecked(), trace);
     }
 
-    /** Runs the calls after the pause, or all calls if no program is paused. Then pauses the program. */
     private Trace runRemainingCalls(Program program, boolean profile) {
         return vm().runTo(program, program.calls().size(), profile);
     }
 
     // The VM, and the kernel in it.
 
-    /** Goes to the initial state of the VM that suits a setup. */
     public void reset(Call nextSetup) {
         vms.reset(nextSetup);
     }
 
-    /** Returns the current VM, in the state that the last program has left. Boots one if necessary. */
+    /** The current VM, in the state that the last program has left. Boots one if necessary. */
     public Vm vm() {
         return vms.current();
     }
 
-    /**
-     * Returns the settings of a setup that are fixed at boot, such as the number of CPUs and the size of RAM. Two
-     * programs can run one after the other in the same VM only if they agree in these settings.
-     */
+    /** The settings that are fixed at boot. Two programs can share a VM only if they agree in these. */
     public static Call bootSetup(Call setup) {
         return DEFAULT_SETUP
                 .with(Arg.CPUS, setup.get(Arg.CPUS))
@@ -257,8 +203,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the errors that the executor runs into during the boot and a first reading of the leak counters. The
-     * executor is our program in the guest. Leaves the VM in the initial state.
+     * The executor's errors during the boot and a first reading of the counters. Leaves the VM in the initial state.
      *
      * @throws Crash if the kernel crashes meanwhile
      */
@@ -290,12 +235,12 @@ public final class Runner implements AutoCloseable {
         return trace;
     }
 
-    /** Returns the kernel's functions, sorted by {@link KernelFunction#start}. The first call resets the VM. */
+    /** Sorted by {@link KernelFunction#start}. The first call resets the VM. */
     public List<KernelFunction> functions() {
         return symbols().functions();
     }
 
-    /** Returns the kernel's symbols. The first call resets the VM. */
+    /** The first call resets the VM. */
     Symbols symbols() {
         return vms.symbols();
     }
@@ -331,49 +276,37 @@ public final class Runner implements AutoCloseable {
         return coverage;
     }
 
-    /**
-     * The names of the rules for page tables and TLBs that were broken so far, but have no documented source or no
-     * known harm. They are not failures, but the report asks the user to review them.
-     */
+    /** The broken MMU rules that have no documented source or no known harm, and so are not failures. */
     public Set<String> rulesForReview() {
         return traceJudge.rulesForReview();
     }
 
-    /**
-     * The errors that the executor, our program in the guest, has reported while no test program ran: in leak checks,
-     * or in boots with other settings than the default. Errors during a test program are in its {@link Outcome}.
-     */
+    /** The executor's errors in leak checks, and in boots with other settings than the default. */
     public Set<ExecutorError> errorsBetweenPrograms() {
         return errorsBetweenPrograms;
     }
 
-    /** The work done so far, in average calls; paused programs do not count. Unlike time, it is deterministic. */
+    /** The work so far in average calls, without paused programs. Unlike time, it is deterministic. */
     public long cost() {
         return cost;
     }
 
-    /** The work of one program, in average calls. */
     public static long costOf(Trace trace) {
         return START_COST + trace.instructionCount() / INSTRUCTIONS_PER_CALL;
     }
 
-    /** Adds the cost of work that runs no program, such as reading the leak counters. */
     void addCost(long workCost) {
         cost += workCost;
     }
 
-    /** Adds the cost and the coverage of work whose result came from a cache, as if it had been done now. */
     void addCachedWork(long workCost, BitSet workCoverage) {
         cost += workCost;
         coverage.or(workCoverage);
     }
 
     /**
-     * Does work that fills a cache, and leaves {@link #cost()} and {@link #coverage()} as they were. Otherwise they
-     * would depend on what was cached.
-     *
-     * <p>The work sees totals that start from zero, so it can measure itself. For example, let the cost be 900, and let
-     * the work take 40. Then {@code cost()} is 40 at the end of the work, and 900 again when this method returns.
+     * For work that fills a cache: otherwise {@link #cost()} and {@link #coverage()} would depend on what was cached.
+     * The work sees totals that start from zero, so it can measure itself.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
@@ -389,7 +322,7 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** Releases the VMs. If the runner is used again, it gets new VMs from the image. */
+    /** Releases the VMs. If the runner is used again, it gets new ones. */
     @Override
     public void close() {
         vms.releaseAll();
@@ -412,10 +345,7 @@ public final class Runner implements AutoCloseable {
             this.failure = failure;
         }
 
-        /**
-         * The errors that the executor, our program in the guest, had before a crash at boot. They may explain the
-         * crash: the executor is the init process, so the kernel panics if an error makes the executor exit.
-         */
+        /** An error may explain a crash at boot: the executor is init, so the kernel panics if it exits. */
         public List<ExecutorError> bootErrors() {
             return bootErrors;
         }

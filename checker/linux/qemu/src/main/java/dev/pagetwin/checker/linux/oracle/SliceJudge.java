@@ -9,13 +9,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Judges what the kernel does while a user's own executable runs in the guest. It looks for crashes, broken rules for
- * page tables and TLBs, and broken invariants of the specification. {@link MonitoredRuns} runs the program.
- *
- * <p>The guest delivers its trace in <i>slices</i> of a few million instructions. Each slice is judged and then
- * dropped, so that a long run needs no more memory than a short one.
- */
+/** Judges a user's executable in slices of its trace. Each is then dropped, so a long run needs no more memory. */
 final class SliceJudge {
     private final Runner runner;
     private final SlicedMmuRules mmuRules;
@@ -23,15 +17,12 @@ final class SliceJudge {
     /** The kernel's console output in which no crash was found. */
     private final StringBuilder log = new StringBuilder();
 
-    /** The errors of the executor, which is pagetwin's init process in the guest and starts the user's program. */
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
 
-    /** The console output that has not been searched for a crash yet. */
     private String unsearchedConsole = "";
 
     private long instructionCount;
 
-    /** How many dumps of the kernel's pages and swap slots have arrived. The invariants are checked on each dump. */
     private long stateCount;
 
     SliceJudge(Runner runner, SlicedMmuRules mmuRules) {
@@ -39,7 +30,6 @@ final class SliceJudge {
         this.mmuRules = mmuRules;
     }
 
-    /** Applies all checks to the next slice, and returns its first failure or null. */
     @Nullable
     Failure judge(Trace slice, boolean isLast) {
         errors.addAll(slice.executorErrors());
@@ -53,13 +43,12 @@ final class SliceJudge {
         if (failure == null) {
             failure = StateChecks.of(slice.states()).failure();
         }
-        // A failure normally names the call of a test program. We do not know the calls of a user's program.
+        // The calls of a user's program are not known.
         return failure == null ? null : failure.withCall(Failure.NO_CALL);
     }
 
     /**
-     * Returns a crash on the console, or null. The kernel's report of a crash may span several slices. So the console
-     * output is searched only once a slice prints nothing, the run ends, or the output exceeds its limit.
+     * A crash report may span slices, so the search waits for a quiet slice, the end of the run, or the output limit.
      */
     private @Nullable Failure findCrash(Trace slice, boolean isLast) {
         unsearchedConsole += slice.console();
@@ -68,7 +57,6 @@ final class SliceJudge {
         if (isStillPrinting && unsearchedConsole.length() <= MonitoredRuns.MAX_OUTPUT) {
             return null;
         }
-        // The lambda turns the addresses of a stack into function names.
         Failure crash = Crashes.find(
                 slice,
                 unsearchedConsole,
@@ -81,7 +69,6 @@ final class SliceJudge {
         return crash;
     }
 
-    /** Says for the report how much was checked so far. Also lists the executor's errors, except those of the boot. */
     String describeChecks() {
         String checked = String.format(
                 Locale.ROOT,
@@ -89,7 +76,6 @@ final class SliceJudge {
                 instructionCount,
                 mmuRules.eventCount(),
                 stateCount);
-        // The CPU's level of FEAT_BBM says how far it relaxes Arm's break-before-make rule.
         OptionalInt bbmLevel = mmuRules.bbmLevel();
         if (bbmLevel.isPresent()) {
             checked += "; BBM level " + bbmLevel.getAsInt();

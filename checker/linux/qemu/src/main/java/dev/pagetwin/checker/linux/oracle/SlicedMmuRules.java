@@ -15,18 +15,9 @@ import java.util.OptionalInt;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the rules for page tables and TLBs, such as break-before-make, during a long run of a kernel. The run's
- * events, such as page table stores and TLB flushes, arrive in batches called <i>slices</i>. Each slice is dropped
- * after it is checked. A broken rule is called a <i>breach</i>.
- *
- * <p>The report of a breach shows the kernel stacks of the events that led to it. By the time the breach is found, the
- * slices with those events may have been dropped. So the same run is made twice:
- *
- * <ol>
- *   <li>The first pass only finds the {@link #breach}.
- *   <li>The second pass is given that breach's events. Runs are deterministic, so the same events occur again. This
- *       pass keeps their stacks, and returns the breach as a failure.
- * </ol>
+ * Checks the MMU rules during a long run, and drops each slice of events after its check. A report needs the stacks of
+ * dropped events, so the run is made twice. The first pass finds the {@link #breach}. Runs are deterministic, so the
+ * second meets the same events, and keeps their stacks.
  */
 final class SlicedMmuRules {
     private final Runner runner;
@@ -35,18 +26,14 @@ final class SlicedMmuRules {
     private final List<MmuEvent> breachEvents;
 
     /**
-     * Where in the kernel each of the {@link #breachEvents} has happened, with its stack. Equal events can happen at
-     * several places, and we learn only later which of them is in the breach. So all are kept, by identity.
+     * Keyed by identity, because equal events can happen at several places, and only later is one known to be in the
+     * breach.
      */
     private final Map<MmuEvent, MmuTrace.Origin> origins = new IdentityHashMap<>();
 
-    /**
-     * Applies the rules, and keeps their state between slices. Null until the first slice with events, since it needs
-     * the {@link #bbmLevel} that this slice reports.
-     */
+    /** Null until the first slice with events, which reports the {@link #bbmLevel}. */
     private MmuChecks.@Nullable Feed ruleChecker;
 
-    /** The CPU's level of FEAT_BBM, which says how far it relaxes Arm's break-before-make rule. */
     private int bbmLevel;
 
     private long eventCount;
@@ -66,10 +53,6 @@ final class SlicedMmuRules {
         return new SlicedMmuRules(runner, eventsOf(breachOfFirstPass));
     }
 
-    /**
-     * Returns the events that the report of a breach shows. A breach always has a store to a page table. It may also
-     * have a TLB flush, and an event that came too early or too late for the store.
-     */
     private static List<MmuEvent> eventsOf(Breach breach) {
         List<MmuEvent> events = new ArrayList<>(List.of(breach.store()));
         MmuEvent flush = breach.flush();
@@ -83,10 +66,7 @@ final class SlicedMmuRules {
         return events;
     }
 
-    /**
-     * Checks the events of one slice. In the second pass, returns the failure if there is a breach. The first pass
-     * always returns null, and only stores the breach for {@link #breach()}.
-     */
+    /** Only the second pass returns a failure. The first stores it for {@link #breach()}. */
     @Nullable
     Failure check(MmuTrace slice) {
         if (slice.events().isEmpty()) {
@@ -107,12 +87,10 @@ final class SlicedMmuRules {
         return BreachReport.of(found, this::originOf, runner.symbols());
     }
 
-    /** Returns the {@link #ruleChecker}, and creates it at the first slice. */
     private MmuChecks.Feed ruleCheckerFor(MmuTrace slice) {
         if (ruleChecker == null) {
             bbmLevel = slice.bbmLevel();
-            // One exemption depends on the program: MADV_FREE may drop a dirty bit. We do not know which calls the
-            // running program makes, so all exemptions are granted.
+            // The program's calls are not known, so all exemptions are granted, even MADV_FREE's.
             ruleChecker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
         }
         return ruleChecker;
@@ -135,13 +113,11 @@ final class SlicedMmuRules {
         return origin;
     }
 
-    /** The first breach so far, or null. */
     @Nullable
     Breach breach() {
         return breach;
     }
 
-    /** The broken rules that are not failures, and only ask the user for a review. */
     List<String> rulesForReview() {
         return rulesForReview;
     }

@@ -11,28 +11,17 @@ import java.util.SortedMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of checking the specification's invariants on a real kernel during one run. After a call, our QEMU plugin
- * reads some of the kernel's frames, swap slots and mappings into a {@link GuestState}, which an {@link
- * InvariantChecker} checks.
+ * The result of checking the invariants on one run's {@link GuestState}s.
  *
- * <p>An invariant is checked only if the plugin can read the part of the state that it needs, such as the swap slots.
- *
- * @param checkCounts for the name of each invariant, how many times it was checked. Each frame, slot or mapping to
- *     which the invariant applies counts once in each state
- * @param failure the first broken invariant, or null
+ * @param checkCounts by invariant. Each frame, slot or mapping that it applies to counts once in each state
  */
 public record StateChecks(
         Map<String, Long> checkCounts, @Nullable Failure failure) {
-    /** The result if no state was read. */
     static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
-    /**
-     * The names of the invariants and monitors that are checked on a {@link GuestState}, each with the part that it
-     * needs. A monitor is a rule about the hardware events of a step, such as writes to a contpte block.
-     */
+    /** The invariants and monitors that are checked on a {@link GuestState}, each with the part that it needs. */
     public static final Map<String, Part> PART_BY_INVARIANT = partsByInvariant();
 
-    /** Builds {@link #PART_BY_INVARIANT}. Each invariant and monitor declares its needs in {@code onKernels()}. */
     private static Map<String, Part> partsByInvariant() {
         Map<String, KernelCheck> declared = new HashMap<>();
         Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
@@ -47,10 +36,7 @@ public record StateChecks(
         return Map.copyOf(parts);
     }
 
-    /**
-     * The part of the guest's state that a check needs; null if the check is not made on a {@link GuestState}, but by
-     * other means or not at all.
-     */
+    /** Null if the check is not made on a {@link GuestState}. */
     private static @Nullable Part partFor(KernelCheck check) {
         return switch (check.basis()) {
             case PAGES -> Part.PAGES;
@@ -60,9 +46,7 @@ public record StateChecks(
         };
     }
 
-    /** Checks the state after each call, up to the first failure. The key of a state is the number of that call. */
     static StateChecks of(SortedMap<Integer, GuestState> stateByCall) {
-        // Each InvariantChecker adds to these counts.
         Map<String, Long> counts = new HashMap<>();
         for (Map.Entry<Integer, GuestState> state : stateByCall.entrySet()) {
             Failure failure = new InvariantChecker(state.getValue(), state.getKey(), counts).check();
@@ -73,9 +57,7 @@ public record StateChecks(
         return new StateChecks(counts, /* failure= */ null);
     }
 
-    /**
-     * Returns a copy that also has the counts of other checks. An entry of {@code more} replaces one of the same name.
-     */
+    /** An entry of {@code more} replaces one of the same name. */
     StateChecks plus(Map<String, Long> more) {
         Map<String, Long> counts = new HashMap<>(checkCounts);
         counts.putAll(more);

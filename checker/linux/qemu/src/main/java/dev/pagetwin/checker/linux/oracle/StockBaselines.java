@@ -9,11 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the baselines that pagetwin's repository has for stock kernels, which are Debian's released kernels. A
- * <i>baseline</i> is a file that lists known bugs, so that they are not reported as new.
- *
- * <p>The file's name says where it applies. {@code 7.3.txt} has the bugs of the whole stable series 7.3, and
- * {@code before-7.3.9.txt} has those that 7.3.9 has fixed.
+ * Finds the baselines of stock kernels. {@code 7.3.txt} has the bugs of the whole series 7.3, and
+ * {@code before-7.3.9.txt} those that 7.3.9 has fixed.
  */
 public final class StockBaselines {
     private static final String BEFORE = "before-";
@@ -21,18 +18,12 @@ public final class StockBaselines {
 
     private StockBaselines() {}
 
-    /** The baselines of all series. */
     public static List<Path> all() {
         Path directory = LinuxCounterexamples.directory().resolve("known");
         return Files.isDirectory(directory) ? Directories.filesBelow(directory) : List.of();
     }
 
-    /**
-     * The baselines of a kernel's stable series. For 7.3.10 that includes {@code before-7.3.9.txt}, which
-     * {@link #unfixedIn} can then remove.
-     *
-     * @param kernel a release or another name that contains the kernel's version
-     */
+    /** {@code kernel} is any name that contains a version. The result includes baselines of bugs that it has fixed. */
     public static List<Path> ofSeries(String kernel) {
         int[] version = version(kernel);
         return all().stream()
@@ -40,16 +31,11 @@ public final class StockBaselines {
                 .toList();
     }
 
-    /** Whether two versions agree in their first two numbers. */
     private static boolean isSameSeries(int[] first, int[] second) {
         return first[0] == second[0] && first[1] == second[1];
     }
 
-    /**
-     * Leaves out the baselines whose bugs a release has fixed. If such a bug comes back, it is then reported as new.
-     *
-     * @param release as {@code uname -r} prints it
-     */
+    /** Leaves out the baselines whose bugs a release has fixed, so that a bug that comes back is reported as new. */
     public static List<Path> unfixedIn(String release, List<Path> baselines) {
         return baselines.stream()
                 .filter(file -> !isFixedIn(release, name(file)))
@@ -64,7 +50,7 @@ public final class StockBaselines {
         return String.valueOf(file.getFileName());
     }
 
-    /** The three numbers of the first version in a text. A missing number is 0, so {@code 7.3.txt} gives 7, 3, 0. */
+    /** The first version in a text. A missing number is 0, so {@code 7.3.txt} gives 7, 3, 0. */
     private static int[] version(String text) {
         int[] numbers = new int[3];
         Matcher version = VERSION.matcher(text);

@@ -12,7 +12,6 @@ public final class AddressSpaceNote {
 
     private AddressSpaceNote() {}
 
-    /** Returns the note for a kernel whose {@code .config} has this text, if that kernel needs one. */
     public static Optional<String> forConfig(String config) {
         Matcher option = ADDRESS_BITS.matcher(config);
         // String.valueOf is only for the nullness checker, which does not know that the group has matched.

@@ -7,19 +7,11 @@ import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.List;
 
-/**
- * Turns the statistics of a test run on a kernel into notes, which are lines of the report that {@link KernelSummary}
- * makes. The <em>executor</em> is our program in the guest, which makes the system calls of the test programs.
- */
+/** Turns the statistics of a run into notes of a {@link KernelSummary}. */
 public final class CounterNotes {
     private CounterNotes() {}
 
-    /**
-     * Adds all these notes to a summary.
-     *
-     * @param lateErrors the errors that the executor has had between test programs, except those that it had in the
-     *     first boot too
-     */
+    /** @param lateErrors the executor's errors between programs, except those of the first boot */
     static void addTo(KernelSummary summary, Statistics counters, List<String> lateErrors) {
         describeReviews(summary, counters);
         describeDetours(summary, counters);
@@ -28,10 +20,6 @@ public final class CounterNotes {
         describePromises(summary, counters);
     }
 
-    /**
-     * Notes the page table and TLB rules that the kernel has broken without known harm. They do not fail the run, but
-     * ask for review in a caveat: a remark on the line of the verdict.
-     */
     private static void describeReviews(KernelSummary summary, Statistics counters) {
         for (String rule : counters.group(CounterGroup.REVIEW).keySet()) {
             summary.note(Topic.REVIEW, HardwareRules.reviewNote(rule));
@@ -39,10 +27,7 @@ public final class CounterNotes {
         }
     }
 
-    /**
-     * Notes the <em>detours</em>: calls of a test program that the executor has changed, dropped, split or retried,
-     * instead of making one plain system call. The key of each counter is the explanation.
-     */
+    /** The key of each counter is the explanation. */
     private static void describeDetours(KernelSummary summary, Statistics counters) {
         counters.group(CounterGroup.DETOUR)
                 .forEach((note, calls) ->
@@ -56,10 +41,6 @@ public final class CounterNotes {
         }
     }
 
-    /**
-     * Notes how far each promise was checked. A promise is a rule of the kernel's documented ABI for MTE (Arm's memory
-     * tagging). Adds nothing if the run has checked no promise.
-     */
     private static void describePromises(KernelSummary summary, Statistics counters) {
         if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
             Promise.ALL.forEach(
@@ -67,7 +48,6 @@ public final class CounterNotes {
         }
     }
 
-    /** Says whether a promise has failed, was not checked, or in how many calls it held. */
     public static String statusOf(Promise promise, Statistics counts) {
         if (counts.get(CounterGroup.BROKEN_PROMISE, promise.name()) > 0) {
             return "failed";

@@ -15,19 +15,11 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Adds notes to the report of a run ({@link KernelSummary}) that say which changed lines of a patch have run. A
- * <em>gap</em> is a group of changed lines that never ran, with an explanation.
- */
+/** Notes which changed lines of a patch have run. A gap is a group of them that never ran. */
 public final class CoverageNotes {
     private CoverageNotes() {}
 
-    /**
-     * Adds the notes on which changed lines have run. Returns {@code results} plus one further result, which says
-     * whether enough changed lines have run. That result is not added if the run ended at boot or was interrupted.
-     *
-     * @param gate the coverage that {@code --fail-under} demands
-     */
+    /** Returns {@code results} plus one on the coverage, unless the run ended at boot or was interrupted. */
     public static List<TestResult> addCoverage(
             KernelSummary summary, List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         if (summary.hasEndedAtBoot()) {
@@ -49,19 +41,13 @@ public final class CoverageNotes {
                 : Stream.concat(results.stream(), Stream.of(coverageResult)).toList();
     }
 
-    /** A copy that keeps the status of each line, but lists no gaps. */
     private static CoverageReport withoutGaps(CoverageReport measured) {
         return new CoverageReport(measured.hunks(), /* gaps= */ List.of(), measured.knobs());
     }
 
     /**
-     * Notes the changed lines that did not run, or that do not count towards the coverage.
-     *
-     * <p>The brief report shows the gaps only if the run passes. Otherwise they are a {@link Relevance#DETAIL}, which
-     * only the complete report has. A run can fail in two ways. If a test has failed, testing may have ended early, so
-     * the gaps mean little. If the coverage is too low, the failing result of the coverage check already lists them.
-     *
-     * @param passes whether enough lines have run, and no test has a new failure
+     * The brief report shows gaps only if the run passes. After a failed test, testing may have ended early, so they
+     * mean little. If coverage is too low, its result already lists them.
      */
     private static void describeUntestedLines(
             KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
@@ -75,8 +61,7 @@ public final class CoverageNotes {
         if (passedUninterrupted) {
             CoverageAdvice.advice(report).forEach(advice -> summary.note(Topic.UNTESTED, advice));
         }
-        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although the code near it
-        // has run. An EXEMPT line cannot run in this guest, whatever the test program.
+        // A FOLDED line has no instruction of its own, and an EXEMPT line cannot run in this guest.
         report.places(Status.FOLDED).forEach(place -> summary.note(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> summary.note(Topic.UNCOUNTED, place));
     }

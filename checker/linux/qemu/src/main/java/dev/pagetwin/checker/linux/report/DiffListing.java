@@ -14,27 +14,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/**
- * Builds the diff of one file for the HTML report on a patch ({@link PatchPage}). A changed line whose coverage is
- * known gets a label that says whether it ran in the tests.
- */
+/** Builds the diff of one file for {@link PatchPage}, with the coverage of each changed line. */
 final class DiffListing {
-    /** The unchanged lines that are shown on either side of a hunk. */
     private static final int CONTEXT_LINES = 3;
 
     private static final int TAB_WIDTH = 8;
 
     /**
-     * A line of the diff. The template reads the components by name.
-     *
-     * @param look the row's CSS class, such as {@code deleted} or {@code untested}
-     * @param anchor in the first line of a hunk, the id to which links to the hunk point; empty in other lines
+     * The template reads these by name. {@code look} is a CSS class, and only a hunk's first row has an {@code anchor}.
      */
     record DiffRow(String look, String anchor, String text) {}
 
     private DiffListing() {}
 
-    /** The hunks of one file as one listing, with their context. No line comes twice. */
     static List<DiffRow> of(List<HunkCoverage> hunks) {
         List<String> before = lines(hunks.get(0).file().before());
         List<String> after = lines(hunks.get(0).file().after());
@@ -43,9 +35,7 @@ final class DiffListing {
         int nextLine = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT_LINES);
         for (HunkCoverage coverage : hunks) {
             Series.Hunk hunk = coverage.hunk();
-            // Show CONTEXT_LINES after the previous hunk and before this one. Replace the lines between these by a row
-            // such as "12 unchanged lines", unless that would hide only a single line. Nothing is hidden before the
-            // first hunk, since the listing starts at most CONTEXT_LINES before it.
+            // Fold the lines between two hunks' contexts into one row, unless that would hide only a single line.
             int hiddenLines = hunk.newFirst() - nextLine - 2 * CONTEXT_LINES;
             if (hiddenLines > 1) {
                 rows.addAll(contextRows(nextLine, nextLine + CONTEXT_LINES, after));
@@ -60,14 +50,12 @@ final class DiffListing {
         return rows;
     }
 
-    /** The rows of the unchanged lines from {@code first} up to, but not including, {@code end}. */
     private static List<DiffRow> contextRows(int first, int end, List<String> file) {
         return IntStream.range(first, end)
                 .mapToObj(line -> row("context", /* label= */ "", line, " ", file))
                 .toList();
     }
 
-    /** The deleted and then the added lines of a hunk. */
     private static List<DiffRow> changedRows(HunkCoverage coverage, List<String> before, List<String> after) {
         Series.Hunk hunk = coverage.hunk();
         List<DiffRow> rows = new ArrayList<>();
@@ -78,21 +66,17 @@ final class DiffListing {
             rows.add(addedRow(coverage, line, after));
         }
         if (hasOnlyCoverageOfSurroundings(coverage)) {
-            // A remark such as "^ surrounding code ran". The caret points up, at the deleted lines.
+            // The caret points up, at the deleted lines.
             rows.add(new DiffRow(cssClassOfLeastTestedLine(coverage), /* anchor= */ "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
-            // The hunk's first row gets the anchor.
             DiffRow first = rows.get(0);
             rows.set(0, new DiffRow(first.look(), anchor(coverage), first.text()));
         }
         return rows;
     }
 
-    /**
-     * Deleted lines can run only on the unpatched kernel. If a hunk only deletes code and was not measured there, all
-     * that we know is whether the code around the deletion ran on the patched kernel.
-     */
+    /** Deleted lines can run only on the base. Unless they were measured there, only the code around them is known. */
     private static boolean hasOnlyCoverageOfSurroundings(HunkCoverage coverage) {
         return coverage.onlyDeletes() && coverage.lines().stream().anyMatch(line -> !line.deleted());
     }
@@ -117,7 +101,6 @@ final class DiffListing {
         return row("added", /* label= */ "", number, "+", file);
     }
 
-    /** The row for one line of a file: its coverage label, its number, its sign in the diff, and its text. */
     private static DiffRow row(String cssClass, String label, int line, String sign, List<String> file) {
         return new DiffRow(
                 cssClass,
@@ -144,11 +127,7 @@ final class DiffListing {
         };
     }
 
-    /**
-     * Decodes a file as UTF-8, and splits it into lines. A final newline starts no further line.
-     *
-     * @param bytes the file's content, with one character for each byte
-     */
+    /** {@code bytes} has one character for each byte of UTF-8. A final newline starts no further line. */
     private static List<String> lines(String bytes) {
         String text = new String(bytes.getBytes(ISO_8859_1), UTF_8).replaceFirst("\n\\z", "");
         return bytes.isEmpty() ? List.of() : List.of(text.split("\n", -1));

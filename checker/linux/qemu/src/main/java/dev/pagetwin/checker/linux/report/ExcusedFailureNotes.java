@@ -16,27 +16,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Adds notes to the report of a run ({@link KernelSummary}) about failures that do not count against the patch. There
- * are two kinds:
- *
- * <ul>
- *   <li>failures of the patched kernel that a {@link Judgement.Rule} excuses, for example because the base, the kernel
- *       without the patch, fails in the same way. The report calls these <em>known</em>;
- *   <li>failures that only the base has, and that the patch has therefore fixed.
- * </ul>
+ * Notes the failures that do not count against the patch: those that a {@link Judgement.Rule} excuses, and fixed ones.
  */
 public final class ExcusedFailureNotes {
-    /**
-     * The rules that excuse a failure although it shows only with the patch. Either the patch adds a slab cache whose
-     * growth only looks like a leak, or it exposes a bug that the base has too, with other swap or reclaim settings.
-     * The terminal shows these failures even if the run passes.
-     */
+    /** Rules that excuse a failure that shows only with the patch. The terminal shows these even if the run passes. */
     private static final Set<Judgement.Rule> EFFECTS_OF_PATCH =
             Set.of(Judgement.Rule.BOUNDED_CACHE, Judgement.Rule.OTHER_SETTINGS);
 
     private ExcusedFailureNotes() {}
 
-    /** Names the excused failures, grouped by the rule that excuses them. */
     public static void reportKnownBugs(KernelSummary summary, List<Bug> bugs) {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
@@ -59,19 +47,14 @@ public final class ExcusedFailureNotes {
         }
     }
 
-    /** Names the failures of the base on programs that the patched kernel passes. */
     public static void reportFixes(KernelSummary summary, List<Finding> findings) {
-        // A name is the failure's title and the calls that it needs. For a possible security bug, it is only the title.
+        // For a possible security bug, the name is only the title.
         List<String> names =
                 findings.stream().map(Redaction::publishableName).distinct().toList();
         names.forEach(name -> summary.add(new FixedFailure(name)));
         names.forEach(name -> summary.note(Topic.FIXED, name));
     }
 
-    /**
-     * The signatures (identifying names) of the new failures that the user has accepted, by listing them in the file of
-     * {@code --baseline}.
-     */
     static List<String> signaturesInBaseline(List<TestResult> results, RunContext context) {
         return results.stream()
                 .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))

@@ -13,14 +13,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Adds notes to the report of a run ({@link KernelSummary}): which kernel was tested, and what it cannot test. */
+/** Notes which kernel was tested, and what it cannot test. */
 public final class GuestLimitNotes {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
     private GuestLimitNotes() {}
 
-    /** Names the kernel, and says what cannot be tested with its page size. */
     public static void nameKernel(KernelSummary summary, Capabilities kernel) {
         summary.note(
                 Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
@@ -32,12 +31,9 @@ public final class GuestLimitNotes {
         }
     }
 
-    /** Adds a skipped result for each feature that this kernel lacks, and a note for each reason. */
     public static void reportMissingFeatures(KernelSummary summary, Capabilities kernel) {
-        // Each has the name of a skipped test, and as its message the reason for skipping it.
         List<UnmetNeeds> skips = new ArrayList<>();
-        // The kernel saves the MTE tags of a swapped-out page in a kmalloc object. A leak of these objects shows only
-        // if the kernel counts slab objects exactly.
+        // Saved tags are kmalloc objects, so their leak shows only with exact slab counts.
         if (!kernel.countsSlabs()) {
             skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
         }
@@ -54,27 +50,18 @@ public final class GuestLimitNotes {
                 (reason, names) -> summary.backgroundNote(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 
-    /**
-     * Notes which checks of the kernel's internals cannot be made on this guest. Our QEMU plugin normally checks the
-     * architecture's rules for TLBs, and reads pages and swap slots so that their invariants can be checked.
-     */
     public static void reportMissingChecks(KernelSummary summary, VmConfig vm) {
         if (!vm.isMonitored()) {
             // The user has turned these checks off.
             summary.note(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
-            // The layout has the addresses and field offsets by which kernel structures are read. Only a kernel that
-            // pagetwin has built from a source tree comes with one.
+            // Only a kernel that pagetwin has built from a source tree comes with a layout.
             summary.detailNote(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
         } else {
             reportUnreadableParts(summary, vm.layout());
         }
     }
 
-    /**
-     * Notes the parts of the kernel's state, such as swap slots, that cannot be read because the layout lacks a symbol
-     * or field.
-     */
     private static void reportUnreadableParts(KernelSummary summary, Layout layout) {
         List<Layout.Part> unreadable = Stream.of(Layout.Part.values())
                 .filter(part -> !layout.missing(part).isEmpty())

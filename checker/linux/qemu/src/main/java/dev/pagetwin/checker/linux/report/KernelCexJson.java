@@ -14,14 +14,10 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel counterexample ("cex"), which is a program of system calls that fails on a real kernel, as
- * {@code linux show --json} prints it. The names of the components are the JSON keys.
+ * A counterexample as {@code linux show --json} prints it. The names of the components are the JSON keys.
  *
  * @param kernel the release on which the failure was found
- * @param replay the command that replays the counterexample
- * @param earlier the programs that must run first in the same boot
- * @param setup the call that prepares the failing program
- * @param calls the other calls of the failing program, each with all its arguments, defaults included
+ * @param calls each with all its arguments, defaults included
  */
 public record KernelCexJson(
         String kernel,
@@ -43,7 +39,7 @@ public record KernelCexJson(
                 FailureJson.of(cex.finding().failure()));
     }
 
-    /** One call. In the JSON, each argument is a key of its own beside {@code call}. */
+    /** In the JSON, each argument is a key of its own beside {@code call}. */
     record CallJson(String call, @Json.Inline Map<String, Object> arguments) {
         static CallJson of(Call call) {
             Map<String, Object> arguments = new LinkedHashMap<>();
@@ -58,12 +54,9 @@ public record KernelCexJson(
     }
 
     /**
-     * How the program fails.
-     *
      * @param oracle the check that has noticed the failure, such as {@code crash} or {@code leak}
      * @param call the number of the failing call, from 1; 0 if the failure belongs to no call
      * @param value the wrong value that a process has seen; null for other failures
-     * @param detail further lines, such as the kernel's report with its stack
      */
     record FailureJson(
             String oracle,
@@ -87,8 +80,6 @@ public record KernelCexJson(
     }
 
     /**
-     * A wrong value, such as a data byte, a tag or the result of a call.
-     *
      * @param page the page with the value, counted from the first page that the call names
      * @param allowed the values that the specification allows instead of {@code found}; for a regression, the value on
      *     the unpatched kernel

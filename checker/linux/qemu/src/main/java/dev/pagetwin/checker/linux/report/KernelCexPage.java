@@ -20,22 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the HTML report of a kernel counterexample, which is a failing program of system calls. The report has the
- * failure, a table of the program's steps, and the kernel's stack. A <i>step</i> is one call, or several calls that
- * race. Its row shows the VMAs and memory pages that it has changed. The report is self-contained and has no script.
- *
- * <p>This class fills a map for the template {@code kernel-cex.mustache}, which reads the keys of the map and the
- * components of the records in it by name. The <i>base</i> is the kernel without the patch under test.
+ * Renders a counterexample as self-contained HTML without script, with a row for each call or race.
+ * {@code kernel-cex.mustache} reads the map's keys and the records' components by name.
  */
 public final class KernelCexPage {
 
-    /**
-     * The row of the table for one step.
-     *
-     * @param remarks the changes to VMAs, or why no memory pages are listed
-     * @param lines the memory pages that the step has changed; for the last step, all pages in use
-     * @param firstDifference whether the patched kernel and the base first differ after this step
-     */
+    /** {@code lines} has the pages that the step has changed; for the last step, all pages in use. */
     private record StepRow(
             List<CallLine> calls,
             List<String> remarks,
@@ -43,13 +33,7 @@ public final class KernelCexPage {
             boolean fails,
             boolean firstDifference) {}
 
-    /**
-     * A call in a row.
-     *
-     * @param n its number, from 1
-     * @param racing whether it races with the call above it
-     * @param here whether it is the failing call
-     */
+    /** {@code n} counts from 1, {@code racing} is with the call above, and {@code here} marks the failing call. */
     private record CallLine(int n, String call, boolean racing, boolean here) {}
 
     private record LegendEntry(String term, String meaning) {}
@@ -57,7 +41,7 @@ public final class KernelCexPage {
     private KernelCexPage() {}
 
     /**
-     * Renders the report of a counterexample file without running it, so the table shows no memory pages.
+     * Does not run the counterexample, so the table shows no pages.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
@@ -70,10 +54,8 @@ public final class KernelCexPage {
     }
 
     /**
-     * Renders the report of a counterexample that has just run.
+     * For a counterexample that has just run. {@code patchTitle} may be empty.
      *
-     * @param patchTitle the title of the patch series under test, or empty
-     * @param table the state of the memory pages after each step, as read from the kernel
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex, String patchTitle, StateTable table) {
@@ -81,8 +63,7 @@ public final class KernelCexPage {
     }
 
     /**
-     * Renders the report of a run that breaks a <i>claim</i>, an assertion in a litmus test (a short hand-written
-     * test). Such a run has no counterexample file, so the report has no command to replay it.
+     * A run that breaks a claim has no counterexample file, so the report has no command to replay it.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
@@ -98,7 +79,6 @@ public final class KernelCexPage {
     private static Map<String, Object> templateValues(KernelCex cex, String patchTitle, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
-        // The wrong value that a process has seen; null for other failures, such as a crash.
         Violation.Mismatch mismatch = failure.mismatch();
         Map<String, Object> values = new HashMap<>();
         values.put("title", patchTitle.isEmpty() ? KernelCexText.title(cex) : patchTitle + ": " + failure.title());
@@ -108,7 +88,6 @@ public final class KernelCexPage {
         values.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
         values.put("expected", mismatch == null ? "" : expected(mismatch));
         values.put("advice", failure.mayBeSecurityBug() ? KernelCexText.SECURITY_ADVICE : "");
-        // The programs that must run before the failing one, in the same boot.
         values.put(
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());
@@ -128,7 +107,6 @@ public final class KernelCexPage {
         return values;
     }
 
-    /** Adds what surrounds the rows of the steps: the table's columns, and the remarks above and below it. */
     private static void putColumnsAndFootnotes(Map<String, Object> values, StateTable table, Program program) {
         values.put("hasPages", !table.rowsByLastCall().isEmpty());
         values.put("hasBase", table.hasBase() && !table.rowsByLastCall().isEmpty());
@@ -136,8 +114,7 @@ public final class KernelCexPage {
         values.put(
                 "columns",
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
-        // One column names the memory pages. If the base was read too, a second column says which kernel a line is
-        // about.
+        // If the base was read too, a second column says which kernel a line is about.
         int labelColumns = table.hasBase() ? 2 : 1;
         values.put("columnCount", PageField.Group.values().length + labelColumns);
         values.put("differingCall", table.firstDifferingCall());
@@ -151,12 +128,7 @@ public final class KernelCexPage {
                 .collect(Collectors.joining(" or "));
     }
 
-    /**
-     * Returns a row for each step of the program. The VMAs come from the specification's prediction, and the pages from
-     * what was read from the kernel.
-     *
-     * @param failingCall the number of the failing call
-     */
+    /** The VMAs come from the specification's prediction, and the pages from the kernel. */
     private static List<StepRow> steps(Program program, int failingCall, StateTable table) {
         List<StepRow> rows = new ArrayList<>();
         Memory before = Memory.initial(program.setup());
@@ -175,7 +147,6 @@ public final class KernelCexPage {
                 number++;
             }
             int lastCall = number - 1;
-            // The pages to show; null if no page was read after this step.
             List<StateTable.PageRow> pages = table.rowsByLastCall().get(lastCall);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = VmaChanges.between(before, after);

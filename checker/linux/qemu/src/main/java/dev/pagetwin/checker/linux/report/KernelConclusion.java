@@ -8,8 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Words the last line of a {@link KernelReport}, without the verdict that starts the line. An example is
- * {@code no new failure in 900 transitions; no behaviour change}.
+ * Words the last line of a {@link KernelReport} after its verdict, such as {@code no new failure in 900 transitions}.
  */
 final class KernelConclusion {
     private static final int FAILURES_NAMED = 2;
@@ -33,7 +32,6 @@ final class KernelConclusion {
         return String.join("; ", parts);
     }
 
-    /** The titles of the new failures, or the message of a PASS, or else that of the first inconclusive test. */
     private static String reasonForVerdict(KernelReport report) {
         List<String> titles = report.tests().stream()
                 .filter(TestResult::isNewFailure)

@@ -18,14 +18,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Renders a {@link KernelReport} as text, JSON and HTML. The text consists of notes, which {@link NoteRows} groups into
- * one row for each {@link Topic}. It has a complete form, and a brief form that leaves out details.
- *
- * <p>The <em>changes</em> are the behaviour changes: differences from the unpatched kernel that do not fail the run.
- */
+/** Renders a {@link KernelReport} as text, JSON and HTML. */
 record KernelReportFormats(KernelReport report) {
-    /** The brief form of the text, for the terminal. */
     List<String> briefLines() {
         return NoteRows.brief(notesForTerminal()).linesWith(report.changesOrEmpty());
     }
@@ -38,7 +32,6 @@ record KernelReportFormats(KernelReport report) {
         return hasNewFailure ? TerminalNotes.afterNewFailure(report.notes()) : report.notes();
     }
 
-    /** The complete form of the text, with the counters. */
     List<String> completeLines() {
         List<String> lines = NoteRows.complete(report.notes()).linesWith(report.changesOrEmpty());
         if (!report.counters().isEmpty()) {
@@ -48,7 +41,6 @@ record KernelReportFormats(KernelReport report) {
         return lines;
     }
 
-    /** The contents of the report file. */
     String fileText() {
         String verdictLine = Output.oneLine(report.verdict() + ": " + KernelConclusion.of(report));
         List<String> lines = new ArrayList<>(List.of(verdictLine, ""));
@@ -77,7 +69,7 @@ record KernelReportFormats(KernelReport report) {
                 coverage == null ? null : coverage.json());
     }
 
-    /** The JSON report. The names of the components are its keys. */
+    /** The names of the components are the JSON keys. */
     private record JsonReport(
             List<String> summary,
             Map<String, Long> counters,

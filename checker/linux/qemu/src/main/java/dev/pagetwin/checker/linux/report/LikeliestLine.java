@@ -13,20 +13,6 @@ import java.util.function.Predicate;
 public final class LikeliestLine {
     private LikeliestLine() {}
 
-    /**
-     * Gives a result the location of the changed line that is the likeliest cause. The hunk is chosen by these
-     * criteria, the most important first:
-     *
-     * <ol>
-     *   <li>A line of the hunk ran.
-     *   <li>The hunk has a line that the compiler has merged into nearby code, which ran ({@link Status#FOLDED}).
-     *   <li>The hunk changes any code.
-     *   <li>The hunk belongs to the patch that is blamed.
-     *   <li>The hunk has the most lines that ran.
-     * </ol>
-     *
-     * @param rule the kind of failure, for reports that group locations by it
-     */
     public static TestResult addTo(
             TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> isOfBlamedPatch) {
         Comparator<HunkCoverage> byLikelihood = Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
@@ -41,9 +27,6 @@ public final class LikeliestLine {
                 .orElse(test);
     }
 
-    /**
-     * The number of the hunk's first added line that ran. If no added line ran, the number of the hunk's first line.
-     */
     private static int firstLineThatRan(HunkCoverage hunk) {
         return hunk.lines().stream()
                 .filter(line -> line.ran() && !line.deleted())

@@ -12,27 +12,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells the user how much a litmus test has really tested. A litmus test is a short list of system calls, which runs
- * once or more for each <em>case</em>, that is, each choice of its parameters. The values that a run observes are its
- * <em>outcome</em>. A test can pass without testing much, for example if its racing calls never overlap, or never run
- * the patched code.
+ * Says how much a litmus test has really tested: it can pass although its calls never overlap, or miss the patch.
  *
- * @param table the outcomes on the kernel under test, and on the base (the kernel without the patch) if there is one
  * @param finished false if a failure or an interrupt has ended the runs early
- * @param coverage measures which lines of the patch ran; null if no patch is under test
+ * @param coverage null if no patch is under test
  */
 public record LitmusReport(
         OutcomeTable<Sweep> table,
         boolean finished,
         @Nullable PatchCoverage coverage) {
-    /** Adds a short remark next to the PASS or FAIL for each way in which the runs tested less than was asked. */
     public void addCaveats(KernelSummary summary) {
         LitmusResults results = table.tested().results();
 
         if (finished && results.neverOverlapped()) {
             summary.addCaveat("the calls of a race never overlapped");
         }
-        // A race is repeated with a preemption at one point after another. The budget may not cover all points.
+        // The budget may not cover all preemption points.
         if (table.tested().exceedsBudget()) {
             summary.addCaveat("a long race was only sampled");
         }
@@ -43,7 +38,6 @@ public record LitmusReport(
         if (table.firstProgramOfEachOutcome().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
             summary.addCaveat("some runs were unchecked");
         }
-        // An unknown fact is a value that the test asks to see, but that the kernel does not report.
         if (!table.tested().describeUnreportedValues().isEmpty()) {
             summary.addCaveat("some facts are unknown");
         }
@@ -52,12 +46,6 @@ public record LitmusReport(
         }
     }
 
-    /**
-     * Returns the sentences that are printed below the table of outcomes. They say what was tested and what was not.
-     *
-     * @param skipped sentences on the cases that this kernel cannot run
-     * @param idleSettings sentences on the settings of the test that had no effect
-     */
     public List<String> describeWhatWasTested(List<String> skipped, List<String> idleSettings) {
         List<String> lines = new ArrayList<>(table.tested().summaryLines());
         lines.addAll(skipped);
@@ -65,7 +53,7 @@ public record LitmusReport(
         Sweep base = table.base();
         if (base != null) {
             base.describeUnreportedValues().forEach(text -> lines.add("on the base, " + text));
-            // A detour is a call that was not made as one ordinary system call. The table does not show detours.
+            // The table does not show detours.
             lines.addAll(base.results().detourNotesThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {

@@ -11,22 +11,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 
-/**
- * Words the notes on how often each rule for TLBs and tags, and each invariant of the page tables and folios, was
- * checked in a run. Our QEMU plugin records page table stores, TLB flushes and the state of pages for these checks. A
- * "BBM level" is the hardware's support for changing a mapping without break-before-make.
- */
+/** Words the notes on how often each MMU rule and invariant was checked. */
 final class MonitorNotes {
     private MonitorNotes() {}
 
-    /** Adds one line with the totals, and for the complete report a line for each rule and invariant. */
     static void addTo(KernelSummary summary, Statistics counters) {
         Map<String, Long> checks = counters.group(CounterGroup.MONITOR);
         if (checks.isEmpty()) {
             return;
         }
         if (counters.get(Counter.STATES) == 0) {
-            // No state of the folios was read, and without one this rule cannot fail. So do not claim it.
+            // Without a state of the folios this rule cannot fail, so do not claim it.
             checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
         }
         Map<String, Long> invariants = counters.group(CounterGroup.INVARIANT);

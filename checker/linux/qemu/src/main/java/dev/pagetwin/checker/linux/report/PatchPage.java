@@ -18,23 +18,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The HTML report of a run on a kernel. It shows the verdict, the failures, and the diff of the patch series with a
- * mark on each changed line that says whether it ran. Most other parts are in collapsed sections.
+ * The HTML report of a run on a kernel. {@code patch.mustache} reads the map's keys and the records' components by
+ * name. {@code look} is always a CSS class.
  *
- * <p>{@link #html} fills a map for the template {@code patch.mustache}. The template refers by name to the map's keys
- * and to the components of the private records below. The name {@code look} always stands for a CSS class.
- *
- * @param patch the title of the series; empty without one
- * @param verdict the last line of the report
+ * @param patch empty without a series
  * @param problems the new failures and the inconclusive tests
- * @param tables the tables of outcomes of the user's litmus tests
- * @param header the few lines below the verdict, such as the names of the series and the kernel
- * @param changes the behaviour changes: differences from the unpatched kernel that do not fail the run
- * @param coverage which changed lines ran; it has no hunks if there is no series
- * @param summary the brief text of the report
- * @param complete the complete text of the report
- * @param matrix the data for the tables of the states and calls that a search has tested, made by {@link Matrix}; null
- *     if there was no search
+ * @param coverage has no hunks without a series
+ * @param matrix from {@link Matrix}; null if there was no search
  */
 public record PatchPage(
         String patch,
@@ -47,16 +37,9 @@ public record PatchPage(
         List<String> summary,
         List<String> complete,
         @Nullable Record matrix) {
-    /**
-     * A test result, as the template needs it.
-     *
-     * @param lines the details of the result
-     * @param page the file name of the result's own HTML report, or empty
-     * @param file the file name of its counterexample, or empty
-     */
+    /** {@code page} and {@code file} name the result's own HTML report and counterexample, or are empty. */
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
 
-    /** An entry in the list of hunks, with its coverage as {@code result}. */
     private record Hunk(String anchor, String location, String result, String look) {}
 
     private record FileListing(String path, List<DiffListing.DiffRow> rows) {}
@@ -68,7 +51,7 @@ public record PatchPage(
         model.put("title", patch.isEmpty() ? verdict : patch + ": " + verdict);
         model.put("patch", patch);
         model.put("verdict", verdict);
-        // The heading is styled like a line that ran if all is well. The class "verdict" marks a problem.
+        // The class "verdict" marks a problem.
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         model.put(
                 "problems",
@@ -95,10 +78,7 @@ public record PatchPage(
         return Templates.page(PatchPage.class, "patch", model, matrixData == null ? "" : "matrix.js");
     }
 
-    /**
-     * Whether a problem is shown in full: the first problem is, and so is each for which this run has written a
-     * counterexample file. The others are collapsed, since one bug often makes many saved tests fail.
-     */
+    /** The other problems are collapsed, since one bug often makes many saved tests fail. */
     private boolean isShownInFull(TestResult test) {
         return test.counterexample() != null || test.equals(problems.get(0));
     }
@@ -114,7 +94,6 @@ public record PatchPage(
                 file == null ? "" : Directories.name(file));
     }
 
-    /** The entry of a hunk, coloured by its least tested line. */
     private static Hunk hunkEntry(HunkCoverage hunk) {
         return new Hunk(
                 DiffListing.anchor(hunk), hunk.location(), hunk.text(), DiffListing.cssClassOfLeastTestedLine(hunk));

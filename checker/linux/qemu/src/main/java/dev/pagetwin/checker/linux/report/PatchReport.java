@@ -20,37 +20,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Explains a failure to the author of a patch series. It adds two things to the test result: the first patch with which
- * the failure occurs, and the changed code that ran. It also writes a C reproducer, and a text report that can be
- * mailed as a reply to the series.
- */
+/** Explains a failure to the author of a series, in a report that can be mailed as a reply. */
 public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
-    /** The directories of an absolute path: {@code /a/b/} in {@code /a/b/fix.patch}. Never the whole path. */
+    /** {@code /a/b/} in {@code /a/b/fix.patch}, but never the whole path. */
     private static final String LEADING_DIRECTORIES = "^/(.*/)?(?=.)";
 
     /**
-     * The changed code that ran on the way to a failure. Most failures need one test program, but some occur only after
-     * earlier programs have run in the same boot.
-     *
-     * @param earlier the code that those earlier programs run
-     * @param last the code that the failing program runs
-     * @param suspect the code in which to look for the line to blame. This is {@code last}, unless the failing program
-     *     runs no changed code and there are earlier programs: then it is {@code earlier}
+     * {@code suspect} has the line to blame. It is {@code last}, unless only the earlier programs can have run changed
+     * code.
      */
     public record CodeThatRan(CoverageReport earlier, CoverageReport last, CoverageReport suspect) {}
 
-    /**
-     * Explains the failure of a program, and gives the result the location of a changed line. If the result has a
-     * counterexample file and there is a reproducer, the report and the reproducer are written next to that file.
-     *
-     * @param cex the counterexample: the failure, and the programs that cause it
-     * @param pages the state of the memory pages after each system call, with and without the series
-     * @param reproducer the C reproducer, or null
-     * @param culprit the first failing patch
-     */
+    /** Writes the report and the reproducer next to the result's counterexample file, if there are both. */
     public TestResult explain(
             TestResult test,
             KernelCex cex,
@@ -115,10 +98,6 @@ public record PatchReport(Series series, RunContext context) {
         return withAddedDetail(test, detail);
     }
 
-    /**
-     * The text of a report, in three paragraphs: an introduction, {@code attribution} (which patch and code are
-     * suspected), and {@code body} (the description of the failure).
-     */
     private String mailText(List<String> attribution, List<String> body) {
         return Stream.of(
                         wrap("pagetwin found a failure with " + seriesName()

@@ -14,24 +14,16 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats the output of a user's C program or a selftest for the report: an excerpt for the terminal, and the complete
- * text for a log file. If the program may have hit a security bug of a released kernel, the excerpt is left out, since
- * users publish these reports.
- *
- * @param judgement the program's runs on the kernel under test and on the base (the kernel without the patch), and the
- *     problems found in them
+ * Formats a C program's or selftest's output: an excerpt for the terminal, and all of it for a log file. The excerpt is
+ * left out for a possible security bug, since users publish these reports.
  */
 public record ProgramReport(String name, ProgramJudgement judgement) {
-    /** The most characters of the program's name that go into the name of its log file. */
     private static final int MAX_STEM_LENGTH = 100;
 
-    /** An excerpt has this many lines from the end of the output. */
     private static final int OUTPUT_LINES_SHOWN = 30;
 
-    /** An excerpt also has up to this many earlier lines that report a failure. */
     private static final int FAILURE_LINES_SHOWN = 10;
 
-    /** Words by which a line of output seems to report a failure. */
     private static final Pattern FAILURE_WORDS =
             Pattern.compile("(?i)fail|\\bnot ok\\b|\\berror|bail out|mismatch|\\bwrong\\b");
 
@@ -43,17 +35,10 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             + "|\\b0 fail" // "0 failed"
             + "|\\bfail\\w*: ?0\\b(?!x)"); // "fail: 0", but not "fail: 0x10"
 
-    /** The most lines of the kernel log that {@link #detail} shows. */
     private static final int LOG_LINES_SHOWN = 10;
 
     private static final String QUOTE = "  | ";
 
-    /**
-     * The lines below the program's result: an excerpt of the output, the start of the kernel log, and what was
-     * checked.
-     *
-     * @param file the file that has the {@link #completeOutput}, or null
-     */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = mustWithholdOutput();
         List<String> output = outputLines(judgement.onTested());
@@ -78,7 +63,6 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         return lines;
     }
 
-    /** Whether the {@link #detail} leaves out some of the output. */
     public boolean isAbridged() {
         return mustWithholdOutput() || hasLongOutput() || kernelLogLines().size() > LOG_LINES_SHOWN;
     }
@@ -90,7 +74,6 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 > OUTPUT_LINES_SHOWN;
     }
 
-    /** How the program ended on the base, and its output there if that differs and may be shown. */
     public List<String> describeBase() {
         Execution onBase = judgement.onBase();
         if (onBase == null) {
@@ -110,10 +93,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         return lines;
     }
 
-    /**
-     * The output on the base. Empty if it equals the output on the tested kernel. Also empty if the base kernel had a
-     * failure, since the output may then reveal a security bug.
-     */
+    /** Empty if the base had a failure, since its output may then reveal a security bug. */
     private List<String> differingOutputOfBase() {
         Execution onBase = judgement.onBase();
         if (onBase == null || !onBase.failures().isEmpty()) {
@@ -122,15 +102,10 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         return onBase.output().equals(judgement.onTested().output()) ? List.of() : outputLines(onBase);
     }
 
-    /** The lines of some output, as a report quotes them. */
     public static List<String> quoted(String output) {
         return printable(output).stream().map(line -> QUOTE + line).toList();
     }
 
-    /**
-     * Quotes the last {@value #OUTPUT_LINES_SHOWN} lines of some output. Before this tail come up to
-     * {@value #FAILURE_LINES_SHOWN} earlier lines that seem to report a failure.
-     */
     public static List<String> excerpt(String output) {
         return excerpt(printable(output));
     }
@@ -165,14 +140,12 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 && !SUCCESS_WORDS.matcher(line).find();
     }
 
-    /** The path for the {@link #completeOutput}, named after the program. */
     public Path logFile(Path directory) {
         // "./mm/cow.c" becomes "mm-cow-c".
         String stem = name.replaceAll("\\W+", "-").replaceFirst("^-", "");
         return directory.resolve(stem.substring(0, Math.min(stem.length(), MAX_STEM_LENGTH)) + ".log");
     }
 
-    /** The whole output, the kernel log, the kernel's failures, and the {@link #differingOutputOfBase}. */
     public String completeOutput() {
         List<String> lines = new ArrayList<>(outputLines(judgement.onTested()));
         lines.addAll(kernelLogLines());
@@ -185,7 +158,6 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         return printable(execution.output());
     }
 
-    /** The lines of a program's output, with a question mark for each unprintable byte. */
     private static List<String> printable(String output) {
         return output.lines().map(line -> line.replaceAll("[^\t -~]", "?")).toList();
     }
@@ -199,7 +171,6 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 .toList();
     }
 
-    /** Whether one of the problems may be a security bug, so that the output must stay private. */
     public boolean mustWithholdOutput() {
         return judgement.problems().stream().anyMatch(judgement::mustWithhold);
     }

@@ -10,18 +10,14 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 
 /**
- * Keeps possible security bugs of released kernels out of reports, since users publish their reports. Such a failure is
- * <em>withheld</em>: a report shows its title, but not the system calls that trigger it.
- *
- * <p>The <em>base</em>, which is the kernel without the patch under test, always counts as released. A bug that exists
- * only with the patch is shown in full, unless its program may also trigger a security bug of the base.
+ * Keeps possible security bugs of released kernels out of reports, since users publish them. A withheld failure shows
+ * its title, but not its calls. The base always counts as released.
  */
 public final class Redaction {
     public static final String ADVICE = advice("calls");
 
     private Redaction() {}
 
-    /** The text that a report shows in place of something withheld. The argument names it, such as "calls". */
     static String advice(String withheld) {
         return "This may be a security bug, so its " + withheld + " are not shown. If a released kernel\n"
                 + "has it, tell security@kernel.org before you publish anything.";
@@ -29,33 +25,23 @@ public final class Redaction {
 
     /** How much a failure may reveal about a released kernel. */
     public enum Exposure {
-        /** Nothing: the patch is shown to cause the failure, or the failure is no bug. Never withheld. */
+        /** Never withheld: the patch is shown to cause the failure, or it is no bug. */
         NONE,
-        /** A released kernel may fail in the same way. Withheld if such a failure may be a security bug. */
+        /** A released kernel may fail in the same way. Withheld if that may be a security bug. */
         SAME_FAILURE,
-        /**
-         * The failing program may trigger a security bug on the base. Always withheld, even if the failure on the
-         * patched kernel is harmless.
-         */
+        /** Always withheld, even if harmless here: the program may trigger a security bug on the base. */
         BUG_OF_BASE;
 
-        /** Whether a finding (a failure and the programs that cause it) is withheld at this level of exposure. */
         public boolean withholds(Finding finding) {
             return this == BUG_OF_BASE
                     || (this == SAME_FAILURE && finding.failure().mayBeSecurityBug());
         }
     }
 
-    /** Whether a failure of a released kernel may be a security bug. */
     public static boolean withholds(Finding releasedKernelFailure) {
         return Exposure.SAME_FAILURE.withholds(releasedKernelFailure);
     }
 
-    /**
-     * Returns the test result for a bug. Its details list the calls that trigger the bug, unless they are withheld.
-     *
-     * @param listing the lines that show the failing program, with or without the kernel log
-     */
     public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure, List<String> listing) {
         Finding finding = bug.finding();
         boolean withheld = exposure.withholds(finding);
@@ -67,10 +53,7 @@ public final class Redaction {
         return result.withDetail(calls + "\n" + finding.failure().rationaleAndDetail());
     }
 
-    /**
-     * Names a failure of the base. Normally the name is its signature, such as "lost data with fork". If the failure is
-     * withheld, the name is only its title, such as "lost data".
-     */
+    /** The failure's signature, or only its title if it is withheld. */
     public static String publishableName(Finding baseFailure) {
         return withholds(baseFailure)
                 ? baseFailure.failure().title()
@@ -78,16 +61,8 @@ public final class Redaction {
     }
 
     /**
-     * Returns the transitions that the HTML report may show. A transition is one call that a search has tested in one
-     * state of memory. Two kinds are left out:
-     *
-     * <ul>
-     *   <li>Transitions whose failure is withheld.
-     *   <li>If the patch fixes a withheld bug of the base: transitions that have neither failed nor been compared in
-     *       full with the base. Any of them might trigger that bug on the base.
-     * </ul>
-     *
-     * @param baseFailures the failures that only the base has shown, and that the patch therefore seems to fix
+     * Leaves out the transitions whose failure is withheld. If the patch fixes a withheld bug, also those that have
+     * neither failed nor been compared in full, since any of them might trigger it on the base.
      */
     public static List<Transition> publishableTransitions(List<Transition> transitions, List<Finding> baseFailures) {
         boolean fixesWithheldBug = baseFailures.stream().anyMatch(finding -> withholds(finding));

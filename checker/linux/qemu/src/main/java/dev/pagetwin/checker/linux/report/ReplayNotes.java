@@ -11,14 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Adds to a {@link KernelSummary} the results of replaying counterexamples, the saved tests that once showed a bug. */
 public final class ReplayNotes {
     private ReplayNotes() {}
 
-    /**
-     * Adds a result for each replayed counterexample that has not failed. A counterexample that has failed
-     * ({@code DIVERGED}) is left out, since triage reports it like any other failure.
-     */
+    /** A counterexample that has failed is left out, since triage reports it like any other failure. */
     public static void addReplayed(KernelSummary summary, List<JobResult.Replayed> results) {
         Map<String, List<String>> skippedByReason = new TreeMap<>();
         List<JobResult.Replayed> sortedByName = results.stream()

@@ -13,15 +13,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The part of the JSON report that describes a search for kernel bugs. The component names of this record and of its
- * nested records are the JSON keys.
+ * The search's part of the JSON report. The names of the components, also in nested records, are the keys.
  *
- * @param states the number of states of memory in which the search has made system calls
- * @param transitions the number of transitions; a transition is one call made in one state
- * @param ranPatch the number of transitions that have run code that the patch changes
- * @param compared the number of transitions that were compared in full with the unpatched kernel
- * @param behaviourChanges the differences from the unpatched kernel; null if there is no such kernel, or if the search
- *     was cut short
+ * @param compared the transitions that were compared in full with the base
+ * @param behaviourChanges null without a base, or if the search was cut short
  */
 record SearchJson(
         List<StrategyJson> strategies,
@@ -44,13 +39,7 @@ record SearchJson(
                 changes == null ? null : changes.stream().map(ChangeJson::of).toList());
     }
 
-    /**
-     * The totals of one kind of test, such as races or random programs.
-     *
-     * @param run the number of tests that have run
-     * @param possible how many tests there are in all, or 0 if that is unknown
-     * @param steps the cost of the tests that have run; one step is the work of an average call
-     */
+    /** {@code possible} is 0 if it is unknown. {@code steps} is the cost of the tests that have run. */
     record StrategyJson(String name, long run, long possible, long steps) {
         static StrategyJson of(StrategyTotals row) {
             return new StrategyJson(row.strategy().toString(), row.testsRun(), row.possible(), row.cost());
@@ -58,19 +47,8 @@ record SearchJson(
     }
 
     /**
-     * A difference from the unpatched kernel that the specification allows.
-     *
-     * @param signature identifies the change across runs
-     * @param category the category of {@code observable}
-     * @param observable what a process sees differently, such as a return value or a counter
-     * @param now its value with the patch
-     * @param was its value without the patch
-     * @param also further observables that differ
-     * @param transitions the number of transitions that show the change
-     * @param ranPatch whether any of them has run changed code
-     * @param patch the patch of the series that causes the change
-     * @param counterexample the name of the file that replays the change
-     * @param program the calls of an example
+     * {@code now} is the value with the patch, {@code was} that without, and {@code also} has further observables that
+     * differ.
      */
     record ChangeJson(
             String signature,

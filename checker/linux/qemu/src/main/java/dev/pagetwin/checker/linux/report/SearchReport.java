@@ -24,23 +24,10 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reports what a search for kernel bugs has tested and what it has left out. It adds notes on that to the summary of
- * the run, and supplies the search's data for the JSON and HTML reports.
+ * Reports what a search has tested and what it has left out.
  *
- * <p>The search builds <em>start states</em>: folios in a given condition, such as a swapped-out THP. System calls lead
- * from there to further states. One call tested in one state is a <em>transition</em>. The search also compares
- * transitions with the <em>base</em>, the kernel without the patch.
- *
- * @param corpus the transitions that the search has made, and the totals of its coverage and counters
- * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
- * @param starts the start states that the search was given. Without {@code --state}, they are <em>covering</em>: each
- *     valid pair of properties, such as shared and swapped out, occurs together in one of them
- * @param exploreDepth for {@code linux explore}, the most calls that a test makes after its start state;
- *     {@link #NO_DEPTH} for {@code linux check}
- * @param comparison the confirmed differences from the base. Every finished search has this, even without a base. So
- *     null means that a failure or an interrupt has cut the search short
- * @param areAllFailuresKnown whether triage has excused every failure, for example because the base has it too
- * @param failuresOfBase the failures that only the base has shown
+ * @param exploreDepth the most calls after a start state; {@link #NO_DEPTH} for {@code linux check}
+ * @param comparison null only if a failure or an interrupt has cut the search short
  */
 public record SearchReport(
         Corpus corpus,
@@ -50,19 +37,11 @@ public record SearchReport(
         @Nullable Comparison comparison,
         boolean areAllFailuresKnown,
         List<Finding> failuresOfBase) {
-    /** The depth of {@code linux check}, which searches within a budget, and whose programs may have any length. */
     public static final int NO_DEPTH = 0;
 
-    /**
-     * A behaviour change that the report shows: a difference from the base that the specification allows.
-     *
-     * @param culprit names the patch of the series that causes the change. This is a supplier because the series is
-     *     bisected only at the end of the run
-     * @param file the counterexample file, from which the change can be replayed
-     */
+    /** {@code culprit} is a supplier, because the series is bisected only at the end of the run. */
     public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
 
-    /** Adds the notes on the search to the summary of a run. */
     public void addTo(KernelSummary summary, List<ReportedChange> changes) {
         List<Transition> transitions = corpus.transitions();
         long stateCount = transitions.stream().map(Transition::from).distinct().count();
@@ -94,7 +73,6 @@ public record SearchReport(
                 corpus.total().statistics());
     }
 
-    /** A start state has a value for each property, such as the folio's size. Notes the values that went untested. */
     private void noteUntestedProperties(KernelSummary summary, List<Transition> transitions) {
         if (isFinished()) {
             StartValueNotes.addUnreached(summary, starts, transitions);
@@ -102,7 +80,6 @@ public record SearchReport(
         StartValueNotes.addUnconfirmed(summary, transitions);
     }
 
-    /** Notes that the search was cut short, or else which differences from the base it does not report. */
     private void noteHowSearchEnded(KernelSummary summary, TransitionNotes transitionNotes) {
         Comparison ofFinishedSearch = comparison;
         if (ofFinishedSearch == null) {
@@ -121,14 +98,13 @@ public record SearchReport(
         return new KernelReport.SearchDescription(describeTestsRun(), json, () -> htmlMatrix(transitions));
     }
 
-    /** The HTML report's tables of states and calls, without the transitions that may show a security bug. */
+    /** Leaves out the transitions that may show a security bug. */
     private Record htmlMatrix(List<Transition> transitions) {
         return Matrix.of(
                 Redaction.publishableTransitions(transitions, failuresOfBase),
                 comparison == null ? List.of() : comparison.changes());
     }
 
-    /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
     private String describeTestsRun() {
         return strategyRows.stream()
                 .filter(row -> row.testsRun() > 0)
@@ -136,13 +112,12 @@ public record SearchReport(
                 .collect(Collectors.joining(", "));
     }
 
-    /** Adds the table of how many tests each strategy has run, of how many possible, and at what cost. */
     private void noteStrategies(KernelSummary summary) {
         String format = "%-15s %9s %-17s%14s %9s";
         summary.note(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (StrategyTotals row : strategyRows) {
-            // row.possible() is only an estimate, or 0 if there is no bound. But a finished explore has run every
-            // possible transition, which is what the DIRECTED strategy counts. There the number run is exact.
+            // row.possible() is only an estimate, or 0 without a bound. A finished explore has run them all, so it is
+            // exact.
             long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.testsRun() : row.possible();
             summary.note(
                     Topic.TESTED,
@@ -156,7 +131,6 @@ public record SearchReport(
         }
     }
 
-    /** Notes how many states were tested, and how many start states were left out. */
     private void noteStates(KernelSummary summary, List<Transition> transitions, long stateCount) {
         Set<StartState> usedStarts = transitions.stream()
                 .map(transition -> transition.from().start())
@@ -174,16 +148,12 @@ public record SearchReport(
         noteLeftOut(summary, unusedStarts, "covering start states, of " + starts.size());
     }
 
-    /**
-     * Notes the two limits of {@code explore}. It tries no races. And only the last call of a sequence can be any call;
-     * the earlier calls come from the smaller set of calls that build states.
-     */
+    /** {@code explore} tries no races, and before the last call only the calls that build states. */
     private void noteLimitsOfExplore(KernelSummary summary) {
         String leftOut = exploreDepth > 1 ? "races; before the last call, all but those that build states" : "races";
         summary.note(Topic.LEFT_OUT, leftOut);
     }
 
-    /** The search follows up a state that differs from the base with chains of further calls. Notes how many. */
     private void noteFollowUps(KernelSummary summary) {
         DifferingStates.ChainStatistics chains = corpus.differingStates().statistics();
         if (chains.chainCount() > 0) {
@@ -199,7 +169,6 @@ public record SearchReport(
         return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
-    /** Adds some of the search's counters to the complete report. */
     private void noteCounters(KernelSummary summary) {
         Statistics counts = corpus.total().statistics();
         List<Counter> shown = List.of(
@@ -216,7 +185,6 @@ public record SearchReport(
         }
     }
 
-    /** Notes if the guest supports races on two CPUs, but the budget of a check ended before any had run. */
     private void noteIfNoRaceRanOnTwoCpus(KernelSummary summary) {
         boolean wasPossible =
                 wasEnabled(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
@@ -226,7 +194,6 @@ public record SearchReport(
         }
     }
 
-    /** Whether the search has run to its end, and was not cut short by a failure or an interrupt. */
     private boolean isFinished() {
         return comparison != null;
     }
@@ -235,7 +202,6 @@ public record SearchReport(
         return exploreDepth > NO_DEPTH;
     }
 
-    /** Whether this is a finished {@code explore}, which has made every call up to its depth. */
     private boolean isExhaustive() {
         return isExplore() && isFinished();
     }

@@ -10,17 +10,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Writes the report's notes on the initial conditions that a search for kernel bugs has not tested.
- *
- * <p>Each test begins in a <em>start state</em>, such as {@code backing=shared,folio=pmd}, and each part of that is a
- * <em>value</em>. A {@link Transition} is one system call that the search has tested, in a start state or in a state
- * reached from it. A value can stay untested for two reasons:
- *
- * <ul>
- *   <li>A value is <em>unreached</em> if the budget has ended before the search tried it.
- *   <li>A value is <em>unconfirmed</em> if the search tried to set it up, but never saw it in the state of the pages.
- *       For example, the kernel may never grant the THP that {@code folio=pmd} asks for.
- * </ul>
+ * Notes the untested values of start states, such as {@code folio=pmd}. A value is unreached if the budget ended first,
+ * and unconfirmed if the pages never showed it.
  */
 final class StartValueNotes {
     private StartValueNotes() {}
@@ -63,7 +54,6 @@ final class StartValueNotes {
         }
     }
 
-    /** Lists values in their standard order, separated by commas. */
     private static String names(Set<Dimension.Value> values) {
         return Dimension.VALUES.stream()
                 .filter(values::contains)

@@ -7,31 +7,19 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Decides where the table of outcomes of a litmus test (a short hand-written test) is shown. Normally it is part of the
- * test's result. A run that compares several kernels diverts the tables, to show them side by side.
- */
+/** Shows a litmus test's table in its result, unless a run that compares several kernels diverts it. */
 public final class TableDisplay {
-    /** Receives the tables once they are diverted; until then null. */
     private @Nullable Consumer<OutcomeTable<Sweep>> tableConsumer;
 
-    /**
-     * From now on, sends each litmus test's table of outcomes to {@code comparison}, which shows several kernels side
-     * by side. The test's own result then has no table.
-     */
     public void divertTo(Consumer<OutcomeTable<Sweep>> comparison) {
         tableConsumer = comparison;
     }
 
-    /** Whether the result of a litmus test shows its table of outcomes. True until {@link #divertTo} is called. */
     public boolean isInTestResult() {
         return tableConsumer == null;
     }
 
-    /**
-     * Returns the lines that show a litmus test and its table of outcomes. After {@link #divertTo}, this hands the
-     * table over instead, and returns no lines.
-     */
+    /** After {@link #divertTo}, hands the table over and returns no lines. */
     public List<String> showOrDivert(OutcomeTable<Sweep> table) {
         if (tableConsumer != null) {
             tableConsumer.accept(table);

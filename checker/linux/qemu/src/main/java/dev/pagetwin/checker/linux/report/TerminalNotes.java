@@ -7,25 +7,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Selects the notes of a {@link KernelReport} that the terminal shows. The selection depends on the verdict. */
+/** Selects the notes that the terminal shows, depending on the verdict. */
 final class TerminalNotes {
-    /** The rows that say what a run has not tested. */
     private static final Set<Topic> UNTESTED_TOPICS =
             Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
 
     private TerminalNotes() {}
 
-    /** After a patch has passed, drops the details and the notes that would be the same for any patch. */
     static List<Note> afterPatchPassed(List<Note> notes) {
         return notes.stream()
                 .filter(note -> note.relevance() == Relevance.THIS_RUN)
                 .toList();
     }
 
-    /**
-     * After a failure, drops the notes on what was and was not tested. They tell what a PASS is worth, and here would
-     * only push the bug off the screen. One new note says how many notes on untested things the complete report has.
-     */
+    /** The notes on what was tested tell what a PASS is worth, and here would only push the bug off the screen. */
     static List<Note> afterNewFailure(List<Note> notes) {
         List<Note> shown = new ArrayList<>(notes);
         shown.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));

@@ -13,13 +13,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Writes the notes of a {@link SearchReport} that count the search's <em>transitions</em>. A transition is one system
- * call tested in one state of memory. The call is usually followed by a <em>read-back</em>, which checks the data and
- * tags. The <em>base</em> is the kernel without the patch.
+ * Writes the notes of a {@link SearchReport} that count transitions. A read-back checks data and tags after the call.
  */
 final class TransitionNotes {
     private final KernelSummary summary;
-    /** The results of the whole search, including its coverage. */
     private final Corpus corpus;
 
     private final List<Transition> transitions;
@@ -30,10 +27,7 @@ final class TransitionNotes {
         this.transitions = transitions;
     }
 
-    /**
-     * Notes how many transitions ran the patch, and how many changed branches ran. A transition is "compared in full"
-     * if it has run on both kernels, and everything observable was compared.
-     */
+    /** "Compared in full" means that everything observable was compared on both kernels. */
     void notePatchTransitions() {
         List<Transition> patchTransitions =
                 transitions.stream().filter(Transition::ranPatch).toList();
@@ -48,8 +42,7 @@ final class TransitionNotes {
                         + " compared in full");
         noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
-        // An outcome is a branch instruction and a direction that it took. A branch that went both ways has two
-        // outcomes, so 5 branches with 7 outcomes mean that 2 went both ways.
+        // A branch that went both ways has two outcomes, so 5 branches with 7 outcomes mean that 2 did.
         Set<Trace.Branch> outcomes = corpus.total().branches();
         long branches =
                 outcomes.stream().map(Trace.Branch::instruction).distinct().count();
@@ -60,7 +53,6 @@ final class TransitionNotes {
         }
     }
 
-    /** The number of different paths through the changed code that these transitions took. */
     private static long countPaths(Stream<Transition> patchTransitions) {
         return patchTransitions
                 .map(transition -> transition.reach().path())
@@ -68,17 +60,10 @@ final class TransitionNotes {
                 .count();
     }
 
-    /**
-     * Notes how many transitions have failed.
-     *
-     * @param areAllFailuresKnown whether triage has excused every failure, for example because the base has it too
-     */
     void noteFailures(boolean areAllFailuresKnown) {
-        // A failure is kept private if it may be a security bug.
         long withheld = countWithResult(transitions, Result.FAILED_PRIVATELY);
         long failed = withheld + countWithResult(transitions, Result.FAILED);
         if (failed > 0) {
-            // The note reads, for example, "bugs of the base ended 3 transitions".
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
             String cause = areAllFailuresKnown ? knownBugs : "the failures above";
             summary.backgroundNote(
@@ -88,19 +73,17 @@ final class TransitionNotes {
         noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }
 
-    /** Notes how many transitions were tested only in part. */
     void notePartialTests() {
         long missedPatch = countWithResult(transitions, Result.MISSED_PATCH);
         noteLeftOut(summary, missedPatch, "read-backs after calls that did not run the patch");
         noteLeftOut(summary, countWithResult(transitions, Result.ABANDONED), "transitions that ended early");
-        // The specification cannot predict what an UNCHECKED program reads. It can only be compared with the base.
+        // The specification cannot predict what an UNCHECKED program reads.
         long unchecked = transitions.stream()
                 .filter(transition -> transition.program().uses(Arg.UNCHECKED))
                 .count();
         noteLeftOut(summary, unchecked, "transitions whose reads only the base can judge");
     }
 
-    /** Notes how many transitions differ from the base, but are not reported as changes of behaviour, and why. */
     void noteUnreportedDifferences(Comparison confirmedDifferences) {
         int timingDependent = confirmedDifferences.noisyTransitions();
         noteLeftOut(
@@ -114,7 +97,6 @@ final class TransitionNotes {
         noteLeftOut(summary, timingDependent, "transitions whose differences depend on timing or on page frames");
     }
 
-    /** Notes in the complete report how many things of a category were not tested, if any. */
     static void noteLeftOut(KernelSummary summary, long count, String category) {
         if (count > 0) {
             summary.detailNote(Topic.LEFT_OUT, category + ": " + withCommas(count));

@@ -4,25 +4,11 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.triage.Attempt;
 import java.util.List;
 
-/**
- * Formats the log of a failure's triage, for the report. Triage decides whether the patch is to blame for a failure. It
- * repeats the failing program, shrinks it, and tries it and variants of it on the base (the kernel without the patch).
- * A log looks like this:
- *
- * <pre>
- * NAME:
- * - from the initial state: fails again
- * - shrinking: from 9 calls to 4
- * - base, the shrunk program: not found
- * </pre>
- */
+/** Formats the log of a failure's triage, with a line for each attempt. */
 public final class TriageLog {
     private TriageLog() {}
 
-    /**
-     * Returns the name of a failure, and a line for each attempt. The attempts are left out if the failure is
-     * {@code withheld} as a possible security bug, since they would tell how to trigger it.
-     */
+    /** The attempts of a {@code withheld} failure are left out, since they would tell how to trigger it. */
     public static String text(String name, List<Attempt> attempts, boolean withheld) {
         if (withheld) {
             return name + ": not listed, since it may be a security bug";
@@ -46,7 +32,6 @@ public final class TriageLog {
         };
     }
 
-    /** Says what was tried on the base. A "nearby" program has one call added, dropped, moved or narrowed. */
     private static String question(Attempt.Question question) {
         return switch (question) {
             case SAME_PROGRAM -> "the same program";
@@ -63,10 +48,7 @@ public final class TriageLog {
         };
     }
 
-    /**
-     * Says whether the base had the failure. "Unfinished" means that the budget or an interrupt ended the attempt, or
-     * that a run did not get far enough to tell.
-     */
+    /** "Unfinished" means that the budget or an interrupt ended the attempt, or that a run could not tell. */
     private static String answer(Attempt.Answer answer) {
         return switch (answer) {
             case FAILS -> "fails too";

@@ -8,15 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 
-/**
- * Describes how a step of a test program has changed the VMAs, for {@link KernelCexPage}, the HTML report of a failure.
- * The VMAs come from {@link Memory}, the state that our specification of the system calls predicts. There, a process is
- * a number, {@code mm}, which {@code Arg.MM.text} turns into a name such as "A".
- */
+/** Describes how a step has changed the VMAs that the specification predicts. */
 final class VmaChanges {
     private VmaChanges() {}
 
-    /** Returns a remark for each process that a step has ended, or whose VMAs it has changed. */
     static List<String> between(Memory before, Memory after) {
         List<String> changed = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -29,20 +24,15 @@ final class VmaChanges {
         return changed;
     }
 
-    /**
-     * Describes each VMA of a process by its range of pages and its attributes, such as {@code 0-3 rw ...}.
-     * {@link Memory} keeps a {@link Vma} for each single page, so this merges neighbouring pages that belong together.
-     */
+    /** {@link Memory} keeps a {@link Vma} for each single page, so this merges neighbours that belong together. */
     private static List<String> vmas(Memory memory, int mm) {
         if (!memory.isAlive(mm)) {
             return List.of();
         }
         List<String> vmas = new ArrayList<>();
-        // The VMA being collected has the pages from "first" up to, but not including, "end".
         int first = 0;
         for (int end = 1; end <= memory.pages(); end++) {
             Vma vma = memory.vma(mm, first);
-            // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
             Vma expectedAtEnd =
                     new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
             boolean vmaEndsHere = end == memory.pages() || !memory.vma(mm, end).equals(expectedAtEnd);

@@ -18,29 +18,14 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Reports the behaviour changes that a search has found: each gets a test result, and a counterexample file that
- * replays it. A behaviour change is a difference between the patched and the unpatched kernel that the specification
- * allows.
- */
+/** Gives each behaviour change of a search a test result, and a counterexample file that replays it. */
 public record ChangeResults(KernelRun run, Policy policy) {
-    /**
-     * How a behaviour change is reported.
-     *
-     * @param failsOnChange whether a change fails the run, as with {@code --no-functional-change}
-     * @param findCulprit asks for the patch series to be bisected for a change. The bisection runs later, and only then
-     *     does the returned supplier name the patch that causes the change
-     */
+    /** {@code findCulprit} asks for a bisection. That runs later, and only then does the supplier name the patch. */
     public record Policy(boolean failsOnChange, Function<Change, Supplier<String>> findCulprit) {
-        /** A change does not fail the run, and nothing is bisected. */
         public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, _ -> () -> "");
     }
 
-    /**
-     * Adds the results to the run's summary, and returns the changes that no earlier search has reported.
-     *
-     * @param corpus all results of the search, including its transitions (each is one call tested in one state)
-     */
+    /** Returns the changes that no earlier search has reported. */
     List<ReportedChange> add(List<Change> changes, Corpus corpus) {
         List<Transition> transitions = corpus.transitions();
         List<TestResult> tests = new ArrayList<>();
@@ -67,8 +52,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
         long compared = transitions.stream()
                 .filter(transition -> transition.result() == Transition.Result.COMPARED)
                 .count();
-        // With no tests, addComparison() makes the report say "no behaviour change". That is true only if something was
-        // compared, and no difference was kept private as a possible security bug.
+        // "No behaviour change" is true only if something was compared, and no difference was kept private.
         boolean isComparisonComplete = compared > 0 && corpus.privateDifferenceCount() == 0;
         if (isComparisonComplete || !tests.isEmpty()) {
             run.summary().addComparison(tests, policy.failsOnChange);

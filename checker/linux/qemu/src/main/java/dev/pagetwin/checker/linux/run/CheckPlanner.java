@@ -20,32 +20,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prepares the search of {@code linux check} for {@link KernelSearch}: which tests run first, and how the budget is
- * split.
+ * Prepares the search of {@code linux check}. Building the index costs more than the search, and most bugs show without
+ * it. So a short early search runs first, and the main search starts afresh from the index only if that finds no new
+ * failure. The early search runs even if the index is cached, since the report must not depend on the cache. A further
+ * search, such as with lockdep, has none. A transition is given as the {@link State} after it.
  *
- * <p>A search should begin with the system calls that reach the functions that the patch changes. The <em>index</em>
- * ({@link IndexCache}) lists the calls that reach each function of the base, which is the kernel without the patch. But
- * building the index costs more than the search itself, and most bugs show without it. So if there is a base and
- * changed code, {@link #prepareSearch} takes two steps:
- *
- * <ol>
- *   <li>Run a short <em>early search</em> without the index. If it finds a new failure, the caller continues that
- *       search.
- *   <li>Otherwise get the index, and prepare the <em>main search</em>, which starts afresh from the index.
- * </ol>
- *
- * <p>The early search runs even if the index is cached, since the report must not depend on the cache. A further
- * search, such as the one with lockdep, has no early search.
- *
- * <p>A <em>transition</em> is one call in one state of memory. It is given as the {@link State} after the call, which
- * consists of a start state and the calls made from there.
- *
- * @param tree the kernels built from a source tree, and facts about the patch; null if a ready kernel image is tested
- * @param counterexamples saved tests that once showed a bug, to be replayed
+ * @param tree null if a ready kernel image is tested
  */
 record CheckPlanner(
         KernelRun run, SearchSetup setup, KernelSearch.@Nullable TreeInputs tree, List<KernelInput> counterexamples) {
-    /** The share of the remaining progress bar that the early search without the index takes. */
     private static final double EARLY_PROGRESS = 0.05;
 
     /** Returns the search that the caller should run to its end. {@code driver} runs the early search. */
@@ -53,7 +36,6 @@ record CheckPlanner(
         // All that precedes the main search draws from dice of its own, and so does not shift the main search's draws.
         Dice mainDice = new Dice(seed);
         Dice preparationDice = mainDice.split();
-        // The states of memory in which the tests begin. Together they cover every valid pair of properties.
         List<StartState> starts = setup.validStarts().covering(preparationDice);
 
         KernelSearch.Indexing indexing = tree == null ? null : tree.indexing();
@@ -75,7 +57,7 @@ record CheckPlanner(
 
         Index index = new IndexCache(run).loadOrBuild(tree, indexing.budget(), counterexamples);
         if (index != null) {
-            // Building the index has run tests on the base. Keep their failures, to see later if the patch fixes them.
+            // Keep the base's failures from building the index, to see later if the patch fixes them.
             index.failures().forEach(driver.triage()::addFailureOfBase);
         }
         return plan(index, starts, mainDice);
@@ -92,7 +74,6 @@ record CheckPlanner(
         run.summary().detailNote(Topic.SEARCHED, note);
     }
 
-    /** Gives each source of tests a share of the budget, and returns a search that is ready to run. */
     private Search plan(@Nullable Index index, List<StartState> starts, Dice dice) {
         Set<Strategy> strategies = run.target().search().strategies();
         Set<String> redundant = redundantCounterexamples(index, strategies);
@@ -107,10 +88,7 @@ record CheckPlanner(
         return setup.open(plan, withUrgentShares(usualShares, plan, replayedFirst), singleThreadedSteps(index));
     }
 
-    /**
-     * Adds shares for the tests that should run soon: the transitions of a previous search, and {@code replayedFirst}.
-     * Each of these shares weighs as much as all everyday work, until its tests have run.
-     */
+    /** Each urgent share weighs as much as all everyday work, until its tests have run. */
     private List<Scheduler.Share> withUrgentShares(
             List<Scheduler.Share> usualShares, SearchPlan plan, List<KernelInput> replayedFirst) {
         LinkedList<Scheduler.Share> shares = new LinkedList<>(usualShares);
@@ -123,10 +101,7 @@ record CheckPlanner(
         return new ArrayList<>(shares);
     }
 
-    /**
-     * How long the search keeps to one thread. With {@code --fail-fast}, the early search may end before it would pay
-     * off to boot guests for more threads.
-     */
+    /** With {@code --fail-fast}, the early search may end before it would pay off to boot guests for more threads. */
     private long singleThreadedSteps(@Nullable Index index) {
         if (index == null && hasEarlySearch() && run.target().failFast()) {
             return SearchBudget.SINGLE_THREADED_STEPS;
@@ -134,11 +109,7 @@ record CheckPlanner(
         return 0;
     }
 
-    /**
-     * Without an index, guesses which counterexamples reach the patch. Each step of a counterexample from the Java
-     * model stands for a kernel function, and the bug shows at the last step. So this picks those whose last step
-     * stands for a function that the patch changes.
-     */
+    /** Without an index, picks those whose last step, where the bug shows, stands for a changed function. */
     private List<KernelInput> counterexamplesToReplayFirst(@Nullable Index index, Set<Strategy> strategies) {
         if (index != null || !strategies.contains(Strategy.REPLAY)) {
             return List.of();
@@ -150,9 +121,8 @@ record CheckPlanner(
     }
 
     /**
-     * The names of the counterexamples that need no replay. The index shows that each passes on the base, and that
-     * other counterexamples take all its paths through the changed functions. None is left out unless the
-     * {@code DIRECTED} strategy, which aims single calls at the patch, runs too.
+     * The ones that pass on the base, and whose paths through the changed functions others take too. None is redundant
+     * unless the {@code DIRECTED} strategy runs.
      */
     private Set<String> redundantCounterexamples(@Nullable Index index, Set<Strategy> strategies) {
         if (index == null || !strategies.contains(Strategy.DIRECTED)) {
@@ -162,7 +132,6 @@ record CheckPlanner(
         return index.redundantCounterexamples(names, setup::isChangedByPatch);
     }
 
-    /** The transitions known to reach a changed function, from a previous search and from the index. */
     private List<State> transitionsReachingPatch(@Nullable Index index) {
         List<State> transitions = new ArrayList<>(transitionsOfPreviousSearch());
         if (index != null) {
@@ -171,7 +140,6 @@ record CheckPlanner(
         return runnable(transitions);
     }
 
-    /** The transitions that reached the patch in a previous search, such as the one before a search with lockdep. */
     private List<State> transitionsOfPreviousSearch() {
         return tree == null ? List.of() : tree.firstTransitions();
     }

@@ -25,30 +25,24 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A user's C program or a kernel selftest that is compiled and ready to run. {@link #runAndReport} boots guests that
- * have the program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the
- * kernel without the patch), and turns the problems that it finds into test results.
+ * A user's C program or a kernel selftest, ready to run in guests that have {@code archive} in their initramfs.
  *
- * @param archive what the program adds to the initramfs
- * @param isSelftestOfBase whether the program is a selftest that the base has too. This affects how its failures are
- *     judged, since many selftests have cases that fail in our guest on any kernel.
+ * @param isSelftestOfBase matters because many selftests have cases that fail in our guest on any kernel
  */
 public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfBase) {
     private static final int BYTES_PER_MEGABYTE = 1 << 20;
 
-    /** The instructions that one run may take. */
     private static final long MAX_INSTRUCTIONS = 20_000_000_000L;
 
-    /** The extra memory of each NUMA node. Selftests use far more memory than a search. */
+    /** For each NUMA node. Selftests use far more memory than a search. */
     private static final int EXTRA_MEGABYTES = 192;
 
-    /** A guest also gets memory for the archive, in whole steps of this size: none for 7 MB, and 16 MB for 20 MB. */
+    /** A guest gets memory for the archive in whole steps of this size, rounded down. */
     private static final int MEGABYTES_STEP = 8;
 
-    /** The kernel parameters that reserve hugetlb pages, unless the user has given others. */
     private static final String HUGETLB_POOL = "hugepagesz=2M hugepages=16 ";
 
-    /** Runs the program in guests of its own. Returns its coverage of the base, with a bit per kernel instruction. */
+    /** Returns the program's coverage of the base. */
     BitSet runAndReport(KernelRun run) {
         BitSet ranOnBase = new BitSet();
         VmConfig vm = run.target().vm();
@@ -59,7 +53,6 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return ranOnBase;
     }
 
-    /** Runs the program on both kernels, adds the results to the summary, and returns the coverage of the base. */
     private BitSet runInGuests(KernelRun run, Path initramfs) {
         VmConfig testedVm = run.target().vm();
         VmConfig baseVm = run.target().base();
@@ -83,7 +76,6 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return ranOnBase;
     }
 
-    /** Reports that the guest has failed, with the program's output until then. */
     private void addGuestError(GuestException cause, RunningProgram progress, KernelRun run) {
         boolean isInterrupted = run.context().stop().shouldStop();
         TestResult result = VerdictTable.judge(new GuestError(name, cause, isInterrupted));
@@ -91,7 +83,6 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         run.summary().addWithDetails(result.withDetail(output));
     }
 
-    /** Adds the program's initramfs, more memory and a hugetlb pool to the config of a guest. */
     private VmConfig guestWithProgram(VmConfig vm, Path initramfs) {
         int wholeSteps = archive.length / (MEGABYTES_STEP * BYTES_PER_MEGABYTE);
         int archiveMegabytes = wholeSteps * MEGABYTES_STEP;
@@ -100,16 +91,11 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
                 .withParameters(pool + vm.parameters());
     }
 
-    /**
-     * Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. The
-     * judgement may repeat the program with different delays after the boot, to vary the timing.
-     */
     private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram progress) {
         return (delay, checksLeaks) ->
                 ProgramMonitor.run(runner, delay, checksLeaks, MAX_INSTRUCTIONS, progress.watcherOfRun(delay));
     }
 
-    /** Adds the results to a run's summary. The last of them shows the program's output. */
     private void addResults(ProgramJudgement judgement, KernelRun run) {
         KernelSummary summary = run.summary();
         List<TestResult> tests = results(
@@ -133,19 +119,13 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return test.withDetail(ownDetail + String.join("\n", outputLines));
     }
 
-    /**
-     * Returns at least one result: one for each problem that the base does not have too, and if needed one that says
-     * how the program ended.
-     *
-     * @param knownSignatures identify the kernel's known failures; empty if there is a base to compare with
-     * @param accepted the failures that the user accepts, from the file given with {@code --baseline}
-     */
+    /** Returns at least one result. {@code knownSignatures} is empty if there is a base. */
     List<TestResult> results(ProgramJudgement judgement, Set<String> knownSignatures, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             TestResult test =
                     VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
-            // A problem that the base has too gets no result. addResults() writes a note on it instead.
+            // addResults() writes a note on a problem that the base has too.
             boolean baseFailsToo = test.isKnownFailure() && judgement.onBase() != null;
             if (!baseFailsToo) {
                 tests.add(test);
@@ -158,7 +138,6 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return tests;
     }
 
-    /** Whether the results for the program's problems would leave the user in the dark about how it ended. */
     private static boolean mustReportEnd(ProgramEnd end, List<TestResult> problems, Baseline accepted) {
         if (problems.isEmpty() || end.hasUsedUpBudget()) {
             return true;
@@ -169,10 +148,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         return areAllExcused && !end.run().hasEnded();
     }
 
-    /**
-     * If the report shows only part of the output, writes all of it to a file, and returns that file. Output that may
-     * reveal a security bug goes to a private directory. Returns null if no file is needed, or the write fails.
-     */
+    /** Output that may reveal a security bug goes to a private directory. Null if no file is needed or written. */
     private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
         boolean withheld = report.mustWithholdOutput();
         Path file = Output.freeName(report.logFile(run.failureReporter().directory(withheld)));

@@ -18,25 +18,13 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Helps the user to debug a test program, which is a list of system calls, by running it again. There are two aids:
- *
- * <ul>
- *   <li>The kernel log is recorded, and each message is shown after the call that caused it.
- *   <li>With {@code --gdb}, the guest stops before a call, and the command that attaches gdb is printed.
- * </ul>
- *
- * <p>Several methods take a list of programs. These run in order in one boot; the last program is being debugged, and
- * the others only prepare the kernel's state.
+ * Runs a program again, to record its kernel log or to stop for gdb. A list of programs runs in one boot, and the last
+ * is being debugged.
  */
 public final class Debugger {
-    /**
-     * The source files of memory management, such as {@code mm/swapfile.c} and {@code arch/arm64/kernel/mte.c}. Unless
-     * the user names other files, a C file among these gets debug information if the program runs code from it.
-     */
     private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
 
-    /** The exceptions from {@link #MM_SOURCES}: allocators, counters and debug checks. */
     private static final Pattern UNINTERESTING_SOURCES = Pattern.compile(
             ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
                     + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
@@ -46,10 +34,9 @@ public final class Debugger {
     private final KernelRun run;
     private final DebugRequest request;
 
-    /** The source tree that can supply debug information; null if a ready kernel image is tested. */
+    /** Null if a ready kernel image is tested. */
     private final @Nullable BuiltTree sourceTree;
 
-    /** Runs programs and records what the kernel does; null until it is first needed. */
     private @Nullable Recorder cachedRecorder;
 
     public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree sourceTree) {
@@ -65,10 +52,7 @@ public final class Debugger {
         return cachedRecorder;
     }
 
-    /**
-     * Returns the listing of a bug's failing program, with the kernel's log messages between the calls. A withheld bug
-     * is not run again, and its listing has no log.
-     */
+    /** A withheld bug is not run again, and its listing has no kernel log. */
     List<String> listingOf(Bug bug) {
         Finding finding = bug.finding();
         if (run.failureReporter().isWithheld(bug)) {
@@ -78,12 +62,10 @@ public final class Debugger {
         return record(finding.programs()).upTo(finding.failure()).lines();
     }
 
-    /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
     void noteThatLogIsWithheld() {
         run.summary().note(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
-    /** Runs programs, and returns the kernel log of the last program. */
     Recording record(List<Program> programs) {
         Recorder recorder = recorder();
         if (!recorder.readsLog()) {
@@ -92,7 +74,7 @@ public final class Debugger {
         return recorder.record(programs);
     }
 
-    /** Returns the calls of the last program with its kernel log. The text is empty if the kernel logs nothing. */
+    /** Empty if the kernel logs nothing. */
     String callsWithKernelLog(List<Program> programs) {
         Recording recording = record(programs);
         if (recording.log().isEmpty()) {
@@ -129,11 +111,7 @@ public final class Debugger {
         run.context().progress().at("waiting for " + command, /* steps= */ 0, /* max= */ 0);
     }
 
-    /**
-     * Compiles debug information, and returns the gdb commands that load it.
-     *
-     * @param functionsRun the kernel functions that the last program runs, each as the number of its first instruction
-     */
+    /** Compiles debug information. {@code functionsRun} has the first instruction of each function. */
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functionsRun) {
         BuiltTree tree = sourceTree;
         if (tree == null) {
@@ -143,7 +121,6 @@ public final class Debugger {
         return tree.builder().debugInfo(tree.series(), files).gdbCommands();
     }
 
-    /** The C files that have run, and that the patch changes or that belong to memory management. */
     private static List<Path> defaultFilesToDebug(BuiltTree tree, Set<Integer> functionsRun) {
         Predicate<String> isMm = MM_SOURCES
                 .asMatchPredicate()

@@ -10,13 +10,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The options of {@code linux explore} on a kernel. From each start state, that command builds further states with
- * state-changing calls, and makes every call in each state. A start state is a folio in a given condition, such as
- * swapped out and shared.
+ * The options of {@code linux explore}, which makes every call in each state that it builds.
  *
  * @param depth the most calls after a start state, at least 1
- * @param states the values of {@code --state}, such as {@code backing=shared,folio=pmd}; empty for a set that covers
- *     every valid pair of values
+ * @param states the values of {@code --state}; empty for a set that covers every valid pair of values
  */
 public record ExploreRequest(int depth, List<String> states) {
     /** @throws BadInput if a value does not exist, or no kernel could have a state. */
@@ -26,12 +23,11 @@ public record ExploreRequest(int depth, List<String> states) {
         parseStates(states, new ValidStartStates(complete), "");
     }
 
-    /** The user's start states, or by default a set that covers the valid ones. */
     List<StartState> starts(ValidStartStates valid, Dice dice) {
         return states.isEmpty() ? valid.covering(dice) : parseStates(states, valid, " on this kernel");
     }
 
-    /** Parses the values of {@code --state}. {@code where} is added to the message about an impossible state. */
+    /** {@code where} is added to the message about an impossible state. */
     private static List<StartState> parseStates(List<String> states, ValidStartStates valid, String where) {
         List<StartState> starts = new ArrayList<>();
         for (String text : states) {

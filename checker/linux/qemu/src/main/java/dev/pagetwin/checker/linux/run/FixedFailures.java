@@ -13,13 +13,9 @@ import java.util.BitSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Reports which failures of the base (the kernel without the patch) the patch has fixed. A search, a replay or a litmus
- * test collects the failures that only the base has shown, and passes them to {@link #report} when it ends. Each
- * failure is a {@link Finding}: a failure together with the test programs that cause it.
- */
+/** Reports which failures of the base the patch has fixed. */
 record FixedFailures(KernelRun run) {
-    /** Adds the confirmed fixes to the summary. Does nothing if the run has failed or was interrupted. */
+    /** Does nothing if the run has failed or was interrupted. */
     void report(List<Finding> baseFailures) {
         RunContext context = run.context();
         boolean hasFailed =
@@ -38,16 +34,8 @@ record FixedFailures(KernelRun run) {
     }
 
     /**
-     * Checks whether the patch fixes a failure of the base. Returns the failure with a minimised program if so, and
-     * otherwise null. A fix must meet three conditions:
-     *
-     * <ol>
-     *   <li>The patched kernel does not have the failure.
-     *   <li>Undoing the patch would count as a regression. The {@link Judge} decides whether a patch causes a failure,
-     *       so it is asked with the two kernels swapped.
-     *   <li>The patched kernel runs the program to its end, and has the same results as the base up to the failure.
-     *       Otherwise a patch that merely refuses the system calls would count as a fix.
-     * </ol>
+     * Returns the minimised failure if the patch fixes it. Undoing the patch must count as a regression, and the
+     * patched kernel must complete the program, or one that merely refuses the calls would count as a fix.
      */
     private @Nullable Finding confirmFix(Finding baseFailure) {
         Runner unpatched = run.base();
@@ -69,15 +57,11 @@ record FixedFailures(KernelRun run) {
         return null;
     }
 
-    /**
-     * Whether the programs of a failure are fit to show a fix. They are not if one of them has a race or kills a
-     * process. Any patch shifts the timing, so such a program may pass although the bug is still there.
-     */
+    /** Any patch shifts the timing, so a program with a race or a kill may pass although the bug is still there. */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
     }
 
-    /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
     private boolean failsOnPatchedKernel(Finding baseFailure) {
         boolean hasFailedEarlier = run.reportedBugs().stream()
                 .anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()));

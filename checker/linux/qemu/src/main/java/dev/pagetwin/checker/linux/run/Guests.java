@@ -8,16 +8,12 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/**
- * Owns the QEMU guests of a command. It keeps a pool of guests for each VM config, and hands out {@link Runner}s that
- * borrow from it. Booting is slow, so the guests stay booted until {@link #close}.
- */
+/** Owns a command's guests, in a pool for each VM config. Booting is slow, so they stay booted until {@link #close}. */
 public final class Guests implements AutoCloseable {
     private final Map<VmConfig, VmPool> poolsByConfig = new HashMap<>();
     private final Map<Runner, VmPool> poolsByRunner = new HashMap<>();
     private final ExecutorService background = Executors.newSingleThreadExecutor();
 
-    /** A new runner, which takes an idle guest or boots one when it is first used. */
     public Runner runner(VmConfig vm) {
         VmPool pool = poolsByConfig.computeIfAbsent(vm, VmPool::new);
         Runner runner = new Runner(pool);
@@ -26,7 +22,7 @@ public final class Guests implements AutoCloseable {
     }
 
     /**
-     * Boots {@code count} guests on another thread, for a runner that {@link #runner} has returned.
+     * Boots on another thread, for a runner from {@link #runner}.
      *
      * @throws IllegalArgumentException if the runner is not from this object
      */

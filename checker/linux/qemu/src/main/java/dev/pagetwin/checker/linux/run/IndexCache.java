@@ -25,23 +25,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Loads or builds the <em>index</em>, which records the system calls that reach each kernel function. With the index,
- * {@link KernelSearch} can begin with the calls that reach the functions that a patch changes.
- *
- * <p>The index describes the <em>base</em>, which is the kernel without the patch. Building it takes a whole search of
- * the base. But it serves for any patch, so it is cached in the base's build directory.
- */
+/** Loads or builds the index. That takes a whole search of the base, but serves any patch, so it is cached. */
 record IndexCache(KernelRun run) {
-    /** The share of the remaining progress bar that building the index takes. */
     private static final double INDEX_PROGRESS = 0.7;
 
-    /**
-     * Reads the index from the cache, or builds it. Returns null if there is no base.
-     *
-     * @param budget how much work the search that builds the index may do
-     * @param counterexamples saved tests; the index also records which functions they reach
-     */
+    /** Returns null if there is no base. */
     @Nullable
     Index loadOrBuild(KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
         Runner base = run.base();
@@ -50,7 +38,6 @@ record IndexCache(KernelRun run) {
             return null;
         }
         Capabilities features = tree.baseFeatures().apply(run.features());
-        // A Campaign describes the kernels of a search. This search tests the base alone, with no patch.
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
         Store cache = new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::noteFileError);
         // The index depends on its budget and on the counterexamples, so they are part of its name.
@@ -74,16 +61,13 @@ record IndexCache(KernelRun run) {
             List<KernelFunction> functions,
             List<KernelInput> counterexamples,
             SearchBudget budget) {
-        // Boot separate VMs. The run's own VMs of the base are set up to trace the code that this patch changes, and
-        // the index must not depend on the patch.
+        // Boot separate VMs: the run's own trace this patch's code, and the index must not depend on the patch.
         try (VmPool vms = new VmPool(baseCampaign.vm())) {
             IndexBuilder builder = new IndexBuilder(
                     functions, run.context().progress(), run.context().stop());
-            // The corpus collects the results of the search.
             Corpus baseCorpus = new Corpus(
                     new Kernels(baseCampaign.kernel(), Patch.NONE, vms, /* base= */ null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
-            // The states of memory in which the tests begin. Together they cover every valid pair of properties.
             List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
             run.releaseVms();
             OverallProgress.beginStage(run.context(), INDEX_PROGRESS);

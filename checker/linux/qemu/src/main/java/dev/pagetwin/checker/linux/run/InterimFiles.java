@@ -11,15 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Saves failures while the search is still running, so that none is lost if the run is killed. A failure has up to
- * three files, one after the other:
- *
- * <ol>
- *   <li>{@link #save} writes {@code NAME-unshrunk.cex} before the judge starts to shrink the failure.
- *   <li>{@link #found} replaces that by {@code NAME-interim.cex} once the failing program is shrunk, unless the failure
- *       is a known bug or repeats an earlier bug.
- *   <li>When the search ends, the caller writes the final counterexample, and calls {@link #deleteAndReturnRemaining}.
- * </ol>
+ * Saves failures during the search, so that none is lost if the run is killed: first as {@code NAME-unshrunk.cex}, and
+ * once a new bug is shrunk, as {@code NAME-interim.cex}.
  */
 final class InterimFiles implements Bugs.Listener {
     private final FailureReporter failureReporter;
@@ -31,7 +24,7 @@ final class InterimFiles implements Bugs.Listener {
         this.failureReporter = failureReporter;
     }
 
-    /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
+    /** Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
         write(finding, failureReporter.isWithheldUntilJudged(finding), "-unshrunk", unshrunkFiles);
@@ -49,11 +42,7 @@ final class InterimFiles implements Bugs.Listener {
         }
     }
 
-    /**
-     * Deletes the temporary files, and returns the unshrunk files that are left.
-     *
-     * @param completed whether the search ended normally; otherwise the files of failures that were never shrunk stay
-     */
+    /** Unless the search has {@code completed}, the files of failures that were never shrunk stay, and are returned. */
     Set<Path> deleteAndReturnRemaining(boolean completed) {
         shrunkFiles.removeIf(InterimFiles::delete);
         if (completed) {
@@ -62,7 +51,7 @@ final class InterimFiles implements Bugs.Listener {
         return unshrunkFiles;
     }
 
-    /** Writes a failure, and adds its file to {@code written}. Returns true if the write worked and the file is new. */
+    /** Returns true if the write worked and the file is new. */
     private boolean write(Finding finding, boolean withheld, String suffix, Set<Path> written) {
         String name = FailureReporter.fileNameStem(finding) + suffix + Counterexamples.EXTENSION;
         Path file = failureReporter.path(name, withheld);
@@ -73,7 +62,6 @@ final class InterimFiles implements Bugs.Listener {
         return hasEveryWriteSucceeded && written.add(file);
     }
 
-    /** Deletes a file, and returns whether it is gone. */
     private static boolean delete(Path file) {
         return file.toFile().delete() || !Files.exists(file);
     }

@@ -34,25 +34,12 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Boots a kernel and runs one command on it. Every command starts through {@link #bootAndRun}, which takes these steps:
- *
- * <ol>
- *   <li>Boot the kernel under test and its base (the kernel without the patch), and compare their errors at boot.
- *   <li>Check that the kernel has accepted the user's settings.
- *   <li>Probe the kernel's features, read its known failures, and create the {@link KernelRun}.
- *   <li>Run the command, if the kernel has swap and memory tagging (MTE).
- * </ol>
- *
- * <p>The <em>base</em> is a kernel, but a <em>baseline</em> is a file. It lists known failures, so that they are not
- * reported as new. Each failure is listed by its {@link Signature}, a text that identifies it.
- */
+/** Boots and probes a kernel and its base, and runs one command on it. Every command starts here. */
 public final class KernelBoot {
     private KernelBoot() {}
 
     /**
-     * Boots and probes a kernel, and runs the command if the kernel has swap and MTE. A crash outside a test program,
-     * or a failure of QEMU, becomes a result in the summary.
+     * The kernel needs swap and MTE. A crash outside a program, or a failure of QEMU, becomes a result.
      *
      * @return the finished run, or null if the boot or a probe has failed
      */
@@ -65,7 +52,7 @@ public final class KernelBoot {
             Consumer<KernelRun> command) {
         RunContext context = OverallProgress.addedTo(givenContext);
         KernelRun run = null;
-        // What went wrong while the base's guest was prepared, such as a failed write to sysfs. Null without a base.
+        // Null without a base.
         List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
@@ -81,10 +68,8 @@ public final class KernelBoot {
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().shouldStop()));
         } catch (Runner.Crash crash) {
-            // The kernel has crashed outside a test program. Errors at boot may explain the crash, so report them. The
-            // return value is not needed, since the run ends anyway.
+            // Errors at boot may explain the crash. The return value is not needed, since the run ends anyway.
             reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
-            // Add two results: one for the crash, and one that says that the tests could not run.
             BootCrash bootCrash = new BootCrash(crash.failure());
             summary.add(bootCrash);
             summary.add(new TestsPrevented(bootCrash));
@@ -93,13 +78,8 @@ public final class KernelBoot {
     }
 
     /**
-     * Reports the errors that occurred while the executor (pagetwin's program in the guest) prepared the guest at boot.
-     * An error that the tested kernel has and the base does not is a regression.
-     *
-     * @param errorsOfBase the errors at the boot of the base; null without a base
-     * @param errors the errors at the boot of the tested kernel
-     * @return true if there is a regression that the user's baseline does not accept. No tests should run then, since
-     *     they would only show its consequences
+     * Returns true if the tested kernel has an error that neither the base has nor the baseline accepts. No tests
+     * should run then, since they would only show its consequences.
      */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> errorsOfBase,
@@ -120,15 +100,10 @@ public final class KernelBoot {
         return context.failsRun(VerdictTable.judge(regression));
     }
 
-    /**
-     * Checks that the kernel has accepted each {@code --set}, the option that writes a value to a file such as a
-     * sysctl. Also notes the versions of the tools, and whether VM snapshots are unavailable. Without snapshots, the
-     * only way to give a test a clean guest is to reboot.
-     */
+    /** Checks that the kernel has accepted each {@code --set}, and notes the tools and any lack of snapshots. */
     private static void checkGuest(VmConfig config, Runner runner, KernelSummary summary) {
         Map<Setting, String> errorBySetting = config.refusedSettings(runner.vm());
         if (!errorBySetting.isEmpty()) {
-            // Only the first refused setting is reported.
             Map.Entry<Setting, String> firstRefusal =
                     errorBySetting.entrySet().iterator().next();
             Setting setting = firstRefusal.getKey();
@@ -143,7 +118,6 @@ public final class KernelBoot {
         }
     }
 
-    /** Probes the features of a booted kernel, and returns a run on it that has no results yet. */
     private static KernelRun probe(
             KernelTarget target, Runner runner, @Nullable Runner base, RunContext context, KernelSummary summary) {
         Capabilities features = FeatureProbe.features(runner);
@@ -152,7 +126,6 @@ public final class KernelBoot {
         return new KernelRun(target, context, summary, runner, base, features, knownFailures, judge);
     }
 
-    /** Returns the known failures that the baselines list, sorted and without duplicates. */
     private static List<Signature> readKnownFailures(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         return chooseBaselines(target, release, context, summary).stream()
@@ -163,7 +136,6 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /** Returns the user's {@code --baseline} if there is one, and otherwise the default baselines. */
     private static List<Baseline> chooseBaselines(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
@@ -181,15 +153,13 @@ public final class KernelBoot {
                 .toList();
     }
 
-    /** Chooses among the default baselines. These are the files that come with pagetwin and list known failures. */
     private static List<Path> defaultBaselineFiles(KernelTarget target, String release, KernelSummary summary) {
         boolean hasBaseKernel = target.base() != null;
         if (hasBaseKernel) {
             // A listed failure is still tried on the base kernel, so all default baselines can be used.
             return target.knownFailureFiles();
         }
-        // Without a base kernel, any listed failure counts as known. So leave out the default baselines whose bugs are
-        // fixed in this release, and name the others in the summary.
+        // Without a base, any listed failure counts as known. So leave out the bugs that this release has fixed.
         List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
         String joinedNames =
                 files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
@@ -198,7 +168,6 @@ public final class KernelBoot {
         return files;
     }
 
-    /** Runs the command if the kernel has swap and MTE, and adds the notes that every command needs. */
     private static void runCommand(KernelRun run, Consumer<KernelRun> command) {
         KernelSummary summary = run.summary();
         VmConfig config = run.target().vm();
@@ -212,16 +181,11 @@ public final class KernelBoot {
         GuestLimitNotes.reportMissingChecks(summary, config);
         command.accept(run);
         summary.addErrorsBetweenPrograms(run.runner().errorsBetweenPrograms());
-        // Of the bugs that the command has found, note those that the judge has excused as known.
         ExcusedFailureNotes.reportKnownBugs(summary, run.reportedBugs());
     }
 
-    /**
-     * If the guest was booted with special memory options, asks the guest which options are in force, and notes them.
-     */
     private static void reportMemoryOptions(VmConfig config, Runner runner, KernelSummary summary) {
         if (MemoryOptions.areUsedBy(config)) {
-            // Reset the guest to its state after boot. A SETUP call without arguments stands for the default settings.
             runner.reset(Call.of(CallType.SETUP));
             summary.note(Topic.GUEST, String.join(", ", MemoryOptions.describeActiveOptions(runner.vm())));
         }

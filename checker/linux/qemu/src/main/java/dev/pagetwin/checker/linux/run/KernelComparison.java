@@ -17,23 +17,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's tests on several kernels, and shows their results side by side. This is {@code linux run} with
- * several {@code --kernel} options, or with {@code --design}.
- *
- * <p>Each litmus test (a short list of system calls) gets one table of the values that it has observed, with a column
- * for each kernel. A <em>design</em>, which is Java or C code that runs in pagetwin's model of Linux, can have a column
- * too.
- *
- * <p>The kernels are not treated as patched and unpatched versions of each other. Each is tested on its own. Any of
- * them may be a released kernel, so possible security bugs are kept private.
+ * Runs the user's tests on several kernels or designs, with a column for each. None is the base of another. Any may be
+ * a released kernel, so possible security bugs are kept private.
  */
 public final class KernelComparison implements OpenKernel {
-    /** The designs that get columns beside the kernels. */
     public interface DesignColumns {
-        /**
-         * Runs the tests on the designs, and adds the designs' columns to {@code tables}, which are keyed by test name.
-         * Returns the designs' test results.
-         */
+        /** {@code tables} is keyed by test name. Returns the designs' test results. */
         AddedColumns addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
 
@@ -41,7 +30,7 @@ public final class KernelComparison implements OpenKernel {
     private final @Nullable DesignColumns designs;
     private final Guests guests = new Guests();
 
-    /** Compares {@code kernels}, which are keyed by their column headings, in the order of the columns. */
+    /** {@code kernels} is keyed by column heading, in the order of the columns. */
     public KernelComparison(Map<String, KernelTarget> kernels, @Nullable DesignColumns designs) {
         this.designs = designs;
         this.kernels = kernels;
@@ -74,13 +63,12 @@ public final class KernelComparison implements OpenKernel {
             }
         });
 
-        // The results and notes of the single columns follow the tables.
         kernelSummaries.forEach(summary::addResultsOfKernel);
         designResult.tests().forEach(summary::addWithDetails);
         if (!designResult.summary().isEmpty()) {
             summary.note(Topic.NOTE, String.join(" ", designResult.summary()));
         }
-        // The conclusion of the designs' run holds its caveats, which are printed next to the PASS or FAIL.
+        // The conclusion of the designs' run holds its caveats.
         if (!designResult.conclusion().isEmpty()) {
             summary.addCaveat("on the model, " + designResult.conclusion());
         }
@@ -91,12 +79,10 @@ public final class KernelComparison implements OpenKernel {
         return summary.report(summary.tests(), context, UserTests.PASSED).resultWithBriefNotes();
     }
 
-    /** Runs the tests on one kernel, and adds its column to their tables. */
     private KernelSummary runOn(
             String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
         RunContext namedContext = context.withProgress(OverallProgress.restartedFor(context, name));
         KernelSummary summary = new KernelSummary();
-        // Keep the table of each litmus test out of this summary. Add it as a column to that test's joint table.
         summary.litmusTableDisplay().divertTo(outcomes -> {
             JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), _ -> new JointTable());
             jointTable.add(name, outcomes);

@@ -12,15 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads counterexamples for a whole kernel. */
 public final class KernelInputs {
     private KernelInputs() {}
 
-    /**
-     * Reads a counterexample of system calls.
-     *
-     * @throws BadInput if the file cannot be read or parsed, or has steps of the model
-     */
+    /** @throws BadInput if the file cannot be read or parsed, or has steps of the model */
     public static KernelInput.Calls readCalls(Path file) {
         KernelInput input = read(file);
         if (input instanceof KernelInput.Calls calls) {
@@ -31,7 +26,7 @@ public final class KernelInputs {
     }
 
     /**
-     * Reads every counterexample in the files. Other tests, and those that are refused, are added to {@code unrun}.
+     * Other tests, and those that are refused, are added to {@code unrun}.
      *
      * @throws BadInput if all are refused
      */

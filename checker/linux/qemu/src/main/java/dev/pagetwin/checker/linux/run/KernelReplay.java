@@ -24,21 +24,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The command {@code linux replay} on a booted kernel. It runs counterexamples, which are files with a program of
- * system calls and the failure that it once showed, and reports for each whether it still fails.
- *
- * <p>If a patch is under test, the base (the kernel without the patch) is used in two ways. A failure is tried on the
- * base, to tell whether the failure is new. A file that passes, and may have run changed code, is also run on the base,
- * to tell whether the patch has fixed something.
- *
- * <p>Some files record a <em>behaviour change</em> in place of a failure: a program got one result with the patch and
- * another without it, and the specification allows both.
+ * {@code linux replay} on a booted kernel. A failure is tried on the base, to tell whether it is new. So is a file that
+ * passes and may have run changed code, to tell whether the patch has fixed it.
  */
 public final class KernelReplay {
-    /**
-     * The replayer can be told to try other timings only for programs that run certain kernel code. This value sets no
-     * such condition.
-     */
+    /** The replayer tries other timings whatever code a program runs. */
     private static final Code ALWAYS_VARY_TIMING = Code.NONE;
 
     private final KernelRun run;
@@ -60,11 +50,6 @@ public final class KernelReplay {
         this.replayer = new Replayer(runner, base, run.features());
     }
 
-    /**
-     * Replays each input, and reports which failures of the base the patch has fixed.
-     *
-     * @param noFunctionalChange whether a recorded behaviour change fails the run if the two kernels still differ
-     */
     public void replay(List<KernelInput> inputs, boolean noFunctionalChange, Debugger debugger) {
         OverallProgress.beginStage(context, /* share= */ 1);
         List<Finding> baseFailures = new ArrayList<>();
@@ -76,10 +61,7 @@ public final class KernelReplay {
         new FixedFailures(run).report(baseFailures);
     }
 
-    /**
-     * Replays and reports one input. If it passes and may have run changed code, returns its failures on the base,
-     * which the patch may have fixed.
-     */
+    /** If the input passes and may have run changed code, returns its failures on the base. */
     private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
         CoveredReplay replay = replayWithCoverage(input);
         Replayer.Result result = replay.result();
@@ -95,7 +77,6 @@ public final class KernelReplay {
             return List.of();
         }
 
-        // The program has passed, or has ended early without a failure.
         boolean passed = result.end() == ReplayEnd.COMPLETED;
         boolean mayShowFix = passed && replay.mayHaveRunPatch();
         List<Finding> baseFailures = mayShowFix ? failuresOnBase(input) : List.of();
@@ -109,7 +90,7 @@ public final class KernelReplay {
         return baseFailures;
     }
 
-    /** A replay, and whether it ran changed code. That is assumed if the changed code is not known. */
+    /** {@code mayHaveRunPatch} is assumed if the changed code is not known. */
     private record CoveredReplay(Replayer.Result result, boolean mayHaveRunPatch) {}
 
     private CoveredReplay replayWithCoverage(KernelInput input) {
@@ -137,11 +118,7 @@ public final class KernelReplay {
                 .failures();
     }
 
-    /**
-     * Returns the calls and the kernel log of an input that has not failed. Returns an empty text if the calls could
-     * reveal a security bug. With a base, that depends on how the input fails on the base. Without a base, it depends
-     * on the failure that the file records.
-     */
+    /** Empty if the calls could reveal a security bug, judging by the base or else by the recorded failure. */
     private String listingUnlessSensitive(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
         boolean recordsSensitiveFailure = base == null && recorded != null && recorded.mayBeSecurityBug();
@@ -153,8 +130,8 @@ public final class KernelReplay {
     }
 
     /**
-     * Reports the failures of one replay in order, and stops after the first that fails the run. Later failures are
-     * mostly its consequences. Returns that failure, or else the first failure.
+     * Stops after the first failure that fails the run, since later ones are mostly its consequences. Returns that
+     * failure, or else the first.
      */
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
@@ -171,23 +148,18 @@ public final class KernelReplay {
         return result.failures().get(0);
     }
 
-    /** Decides whether a failure is known or new. If it is new and comes from a race, adds the race's kernel stacks. */
     private Bug judge(Finding finding) {
         Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
         Bug bug = run.asBug(judgement.finding(), judgement);
         return RaceStacks.withStacks(bug, runner, context.stop());
     }
 
-    /**
-     * Whether the program that has failed is a variant of the file's program. If a program passes as written, the
-     * replayer varies the timing of its races, and which allocation it makes fail (with Linux's {@code fail-nth}).
-     */
+    /** If a program passes as written, the replayer varies its races and its {@code fail-nth}. */
     private static boolean differsFromFile(Finding failing, KernelInput input) {
         return input instanceof KernelInput.Calls calls
                 && !calls.cex().finding().programs().containsAll(failing.programs());
     }
 
-    /** Reports a file that records a behaviour change, by reading the recorded value on both kernels again. */
     private void reportBehaviourChange(KernelInput.Calls input, boolean noFunctionalChange, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();

@@ -27,27 +27,14 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of one command on a booted kernel. {@link KernelBoot} creates this record and passes it to the command: a
- * search, a replay, a shrink or the user's tests. The command adds results to the summary as it goes, so that they
- * survive if QEMU fails later. The last six components are empty at first, and the command fills them too.
+ * The state of one command on a booted kernel. The command adds results to the summary as it goes, so that they survive
+ * if QEMU fails later. It fills the last six components too.
  *
- * @param target the kernels to test, and the options of the command
- * @param context the settings and services that any command has, such as its budget and its output directory
- * @param summary receives the results and the lines of the report
- * @param runner runs programs on the kernel under test
- * @param base runs programs on the base, which is the kernel without the patch under test; null if there is no base
- * @param features what the kernel under test supports
- * @param knownSignatures the signatures in the lists of known bugs. If there is a base, the default is to use the lists
- *     of all Linux releases
- * @param judge repeats a failure, minimises its program, and decides whether the failure is new
- * @param reportedBugs the bugs that have a result so far, known ones included
+ * @param base null if there is no base
+ * @param knownSignatures from the baselines; with a base, by default those of all releases
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after
- *     each call
- * @param samplePrograms programs to run later on the base, to measure the coverage of the lines that the patch deletes.
- *     They are the programs of the regressions, samples from litmus tests, and a few for each path through the patch
- * @param callsReachingPatch the tested system calls that ran changed code and did something new. Each is stored as the
- *     {@link State} after the call, which includes the calls that lead to that state
+ * @param samplePrograms to run later on the base, for the coverage of deleted lines
+ * @param callsReachingPatch the novel calls that ran changed code, each as the {@link State} after it
  * @param ranOnBase the base's instructions that have run, for the coverage of deleted lines
  */
 public record KernelRun(
@@ -65,7 +52,6 @@ public record KernelRun(
         List<Program> samplePrograms,
         List<State> callsReachingPatch,
         BitSet ranOnBase) {
-    /** A run that has no results yet. */
     KernelRun(
             KernelTarget target,
             RunContext context,
@@ -92,15 +78,11 @@ public record KernelRun(
                 /* ranOnBase= */ new BitSet());
     }
 
-    /**
-     * The signatures of the failures that count as known without any further test. Empty if there is a base, since a
-     * failure is then tried on the base instead.
-     */
+    /** Empty if there is a base, since a failure is then tried on the base instead. */
     Set<String> signaturesThatExcuseFailures() {
         return base == null ? knownSignatures.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
-    /** Turns the failures of this run into counterexample files and test results. */
     public FailureReporter failureReporter() {
         return new FailureReporter(target, features, context);
     }
@@ -110,24 +92,16 @@ public record KernelRun(
         return runner.cost() + (base == null ? 0 : base.cost());
     }
 
-    /**
-     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. Does nothing
-     * unless the bug {@link #needsOwnResult}.
-     *
-     * @param strategy the kind of test that has found the bug, such as races
-     */
+    /** Writes the counterexample too, unless the bug is known. Does nothing unless the bug {@link #needsOwnResult}. */
     public void reportBug(Bug bug, String strategy) {
         reportBug(bug, strategy, KernelCex.listing(bug.finding().program()));
     }
 
-    /** Like {@link #reportBug(Bug, String)}, but the result shows the failing program as {@code listing}. */
     void reportBug(Bug bug, String strategy, List<String> listing) {
         if (needsOwnResult(bug)) {
             TestResult plainResult = failureReporter().resultWithCounterexample(bug, listing);
             TestResult test = new PageStateExplainer(this).explainBug(plainResult, bug);
-            // The details of a possible security bug are withheld, that is, kept out of the public report.
             boolean withheld = failureReporter().isWithheld(bug);
-            // The attempts are the judge's log: repeating the failure, shrinking it, and trying it on the base.
             if (!bug.attempts().isEmpty()) {
                 summary.detailNote(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
@@ -137,19 +111,12 @@ public record KernelRun(
         }
     }
 
-    /**
-     * Whether a bug gets a result when it is reported. A known bug always does. <em>Known</em> means that the judge has
-     * excused the bug, not that this run has reported it before. Any other bug gets no result if it is only a special
-     * case of one in {@code reportedBugs}.
-     */
+    /** A known (excused) bug always does. Any other does not if it is a special case of one in {@code reportedBugs}. */
     boolean needsOwnResult(Bug bug) {
         return bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
     }
 
-    /**
-     * Counts all code that the base has run towards the coverage of deleted lines. Call this only after a command that
-     * has run the user's own programs on the base.
-     */
+    /** For the coverage of deleted lines. Call this only after a command has run the user's programs on the base. */
     public void countBaseCoverage() {
         if (base != null) {
             ranOnBase.or(base.coverage());
@@ -157,8 +124,7 @@ public record KernelRun(
     }
 
     /**
-     * Returns the runners' VMs to their pools, so that the threads of a search can use them without a boot. A closed
-     * runner remains usable: it takes a VM again when it needs one.
+     * Lets a search's threads use the runners' VMs without a boot. A closed runner takes a VM again when it needs one.
      */
     public void releaseVms() {
         runner.close();
@@ -167,10 +133,6 @@ public record KernelRun(
         }
     }
 
-    /**
-     * Adds the result of a bug. If the patch causes the bug, also records it as a regression, unless the user's
-     * {@code --baseline} file lists it as accepted.
-     */
     void addBugResult(Bug bug, TestResult test) {
         summary.add(test);
         reportedBugs.add(bug);
@@ -181,7 +143,6 @@ public record KernelRun(
         }
     }
 
-    /** Makes a {@link Bug}, which is a group of like failures, from a single failure and the judge's decision on it. */
     Bug asBug(Finding finding, Judgement judgement) {
         boolean mayShowSecurityBugOfBase = judge.mayHarmBase(finding);
         return new Bug(finding.signature(), judgement, /* count= */ 1, mayShowSecurityBugOfBase);

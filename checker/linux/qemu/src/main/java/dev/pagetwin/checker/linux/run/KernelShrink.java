@@ -16,19 +16,13 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.report.CexOutput;
 import java.nio.file.Path;
 
-/**
- * The command {@code linux shrink} on a booted kernel. It takes a counterexample, which is a file with a failing
- * program of system calls, and removes calls while the failure stays the same. If a patch is under test, it also says
- * whether the base, the kernel without the patch, has that failure too.
- */
+/** {@code linux shrink} on a booted kernel. With a patch, it also says whether the base has the failure. */
 public record KernelShrink(KernelRun run) {
-    /** The message of a PASS of {@link #shrink}. */
     public static final String SHRUNK = "the shrunk counterexample fails from the initial state";
 
     /**
-     * Shrinks the failing program of a counterexample, and writes the result to the output directory.
+     * The output is named after {@code file}, unless that is {@code -}.
      *
-     * @param file where {@code input} was read from; the output is named after it, unless that is {@code -}
      * @throws BadInput if the input records no failure, but only an allowed difference from the base; or if it records
      *     a regression against the base, and there is no base
      */
@@ -49,11 +43,10 @@ public record KernelShrink(KernelRun run) {
         }
         Finding original = replayed.failures().get(0);
         run.context().progress().at("shrinking", /* steps= */ 0, /* max= */ 0);
-        // The judge decides whether a failure is new or known. With a base, it also shrinks the program on the way.
+        // With a base, the judge also shrinks the program on the way.
         Judgement judgement = run.judge().judge(original, /* shrink= */ hasBase);
         Finding shrunk = judgement.finding();
-        // The judge's shrinking is enough for a new failure, and for a failure that shows only in a comparison with the
-        // base. On other failures, such as known bugs, the judge spends little effort.
+        // The judge shrinks well only a new failure, or one that shows only in a comparison with the base.
         boolean judgeHasShrunk = hasBase
                 && (judgement instanceof Judgement.New || original.failure().source() == Failure.Source.BASE);
         if (!judgeHasShrunk) {
@@ -72,7 +65,6 @@ public record KernelShrink(KernelRun run) {
         writeShrunk(original, shrunk, judgement, file);
     }
 
-    /** Says whether the base has a failure too, as a line of the summary. */
     private static String describeBase(Judgement judgement) {
         return switch (judgement) {
             case Judgement.Known known -> known.rule().text();
@@ -81,7 +73,6 @@ public record KernelShrink(KernelRun run) {
         };
     }
 
-    /** Writes the shrunk counterexample, named after {@code inputFile}, and reports how many calls are left. */
     private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path inputFile) {
         FailureReporter reporter = run.failureReporter();
         // The file goes to a private directory if the failure may be a security bug.

@@ -13,20 +13,11 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel image to test under QEMU, with the user's options. There is a method for each command, such as {@code check}
- * or {@code replay}. Each boots the image through {@link KernelBoot}, does its work, and returns the report.
+ * A kernel image to test, with the user's options. The package {@code tree} uses it only to pass these on.
  *
- * <p>If the user gives a source tree and a patch, the package {@code tree} builds the images and runs the commands. It
- * uses this record only to pass on the images and the options.
- *
- * @param vm the VM configuration for the kernel under test
- * @param base the VM configuration for the kernel without the patch; null unless a patch to a source tree is tested
- * @param replayOptions the command line options that select this kernel. A counterexample file quotes them in the
- *     command that replays it
- * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives
- *     {@code --baseline}
- * @param counterexampleFiles the counterexamples that a check replays as part of its search
- * @param failFast whether the search ends at the first new failure that is confirmed
+ * @param base null unless a patch to a source tree is tested
+ * @param replayOptions select this kernel in a counterexample's replay command
+ * @param knownFailureFiles used unless the user gives {@code --baseline}
  */
 public record KernelTarget(
         VmConfig vm,
@@ -38,7 +29,7 @@ public record KernelTarget(
         boolean verbose,
         boolean failFast)
         implements WholeKernel {
-    /** The directory for files that may reveal a security bug of a released kernel. Only the user can read it. */
+    /** For files that may reveal a security bug of a released kernel. Only the user can read it. */
     Path privateDirectory() {
         return search.cache().privateDirectory();
     }
@@ -50,7 +41,6 @@ public record KernelTarget(
         return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }
 
-    /** Returns a session that runs the user's tests any number of times, and keeps the guests booted in between. */
     @Override
     public OpenKernel open() {
         Guests guests = new Guests();
@@ -92,18 +82,13 @@ public record KernelTarget(
                 .resultWithCompleteNotes();
     }
 
-    /** Runs a command in guests that are shut down afterwards. */
     private KernelReport runInNewGuests(RunContext context, Consumer<KernelRun> command, String passMessage) {
         try (Guests guests = new Guests()) {
             return runOn(guests, context, command, passMessage);
         }
     }
 
-    /**
-     * Runs a command in the given guests, which stay booted.
-     *
-     * @param passMessage the message of a PASS; if empty, the report says how much was tested
-     */
+    /** The guests stay booted. With an empty {@code passMessage}, a PASS says how much was tested. */
     private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passMessage) {
         KernelSummary summary = new KernelSummary();
         try {

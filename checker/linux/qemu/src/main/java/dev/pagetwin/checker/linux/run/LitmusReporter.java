@@ -32,22 +32,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns the runs of a litmus test into test results, after {@link LitmusRun} has made them. A litmus test is a short
- * list of system calls. It has a <em>case</em> for each choice of its parameters, and the values that a run observes
- * are its <em>outcome</em>. This class adds to the summary:
+ * Turns the runs of a litmus test into test results. If any run may show a security bug of a released kernel, the
+ * report must not tell which case has it.
  *
- * <ol>
- *   <li>one result with the table of outcomes and the kernel log;
- *   <li>one result for each unmet claim, where a claim says that an outcome must or must not occur; and
- *   <li>one result if the patch changes the outcomes.
- * </ol>
- *
- * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. Such a report
- * gets {@link #redactedDetail} in place of {@link #fullDetail}.
- *
- * @param treeContext the kernels that were built for {@code --tree}; null for a kernel image
- * @param triage holds the kernel failures that the runs have met, and knows which of them are new bugs
- * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
+ * @param treeContext null for a kernel image
  */
 record LitmusReporter(
         KernelRun run,
@@ -56,7 +44,7 @@ record LitmusReporter(
         Triage triage,
         OutcomeTable<Sweep> table) {
 
-    /** Adds the test's results. {@code skippedCases} has a sentence for each group of cases that has not run. */
+    /** {@code skippedCases} has a sentence for each group of cases that has not run. */
     void addToSummary(List<String> skippedCases) {
         KernelSummary summary = run.summary();
         if (!mustHideRunCounts()) {
@@ -74,7 +62,6 @@ record LitmusReporter(
         }
     }
 
-    /** Adds the verdict on the test as a whole, with the lines that are printed below it. */
     private void addMainResult(@Nullable Bug newBug, List<TestResult> unmetClaims, List<String> skippedCases) {
         TestResult verdict = newBug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(newBug);
         boolean redacted = triage.hasPossibleSecurityBug();
@@ -95,10 +82,7 @@ record LitmusReporter(
         }
     }
 
-    /**
-     * Returns a result for each unmet claim. The result shows a run that breaks the claim, unless that could reveal a
-     * security bug.
-     */
+    /** Each result shows a run that breaks the claim, unless that could reveal a security bug. */
     private List<TestResult> judgeUnmetClaims() {
         boolean showsCases = !triage.hasPossibleSecurityBug();
         PageStateExplainer pageStates = new PageStateExplainer(run);
@@ -112,13 +96,11 @@ record LitmusReporter(
         return results;
     }
 
-    /** The result of a test whose runs have met no new bug. */
     private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
         return LitmusVerdicts.judge(new Outcomes(
                 table, unmetClaims, table.tested().results().runs(), triage.hasEndedEarly(), ModelLimits.NONE));
     }
 
-    /** The failed result of a test in which a run has met a new bug. */
     private TestResult verdictByBug(Bug bug) {
         List<String> listing = KernelCex.listing(bug.finding().program());
         String signature = run.failureReporter()
@@ -127,11 +109,9 @@ record LitmusReporter(
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
-    /** The lines below the verdict: the outcomes, what was tested, the races of a new bug, and the kernel log. */
     private List<String> fullDetail(@Nullable Bug newBug, List<String> skippedCases) {
         // This gives no lines if the table goes into the joint table of several kernels.
         List<String> lines = new ArrayList<>(run.summary().litmusTableDisplay().showOrDivert(table));
-        // A witness describes a run that had an outcome that the test says must occur.
         ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(bullet(witness)));
         extentReport()
                 .describeWhatWasTested(skippedCases, settingsWithoutEffect())
@@ -141,10 +121,7 @@ record LitmusReporter(
         return lines;
     }
 
-    /**
-     * Like {@link #fullDetail}, without what could reveal the case that has a possible security bug. The table goes to
-     * a private file. The witnesses, the kernel log and the settings without effect are left out.
-     */
+    /** Like {@link #fullDetail}, without what could reveal the case that has a possible security bug. */
     private List<String> redactedDetail(@Nullable Bug newBug, List<String> skippedCases) {
         List<String> lines = new ArrayList<>(test().questionLines());
         lines.addAll(writePrivately(table.lines()));
@@ -160,7 +137,6 @@ record LitmusReporter(
         return Wrap.words("  - ", sentence);
     }
 
-    /** For each race of a bug, the source lines at which the kernel was preempted. Empty if the bug is withheld. */
     private List<String> preemptedSourceLines(@Nullable Bug bug) {
         if (bug == null || run.failureReporter().isWithheld(bug)) {
             return List.of();
@@ -172,10 +148,7 @@ record LitmusReporter(
         return KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index));
     }
 
-    /**
-     * Writes the table to a private file, and returns the lines that point to it. The table lists the cases that pass,
-     * and so reveals which case has a possible security bug.
-     */
+    /** The table lists the cases that pass, and so reveals which case has a possible security bug. */
     private List<String> writePrivately(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
@@ -185,12 +158,10 @@ record LitmusReporter(
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);
     }
 
-    /** A warning for each setting of the test that had no effect. */
     private List<String> settingsWithoutEffect() {
         return IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
     }
 
-    /** The kernel log of one run for each outcome. */
     private List<String> kernelLog() {
         List<Recording> recordings = new ArrayList<>();
         for (Program example : table.firstProgramOfEachOutcome()) {
@@ -202,7 +173,6 @@ record LitmusReporter(
         return Recording.messagesOf(recordings);
     }
 
-    /** Reports whether the patched and the unpatched kernel have different outcomes. */
     private void addComparison() {
         UserTests.TreeContext tree = treeContext;
         boolean changeFailsRun = tree != null && tree.kernels().noFunctionalChange();
@@ -218,16 +188,11 @@ record LitmusReporter(
         run.summary().addComparison(changes, changeFailsRun);
     }
 
-    /**
-     * Whether the numbers of runs must be left out. A test can have the wildcard line {@code any}, which tries every
-     * system call in a fixed order. If such a test stops at a possible security bug, the number of runs would reveal
-     * which call triggers the bug.
-     */
+    /** {@code any} tries calls in a fixed order, so the number of runs would reveal which triggers a security bug. */
     private boolean mustHideRunCounts() {
         return test().hasWildcardLine() && triage.hasPossibleSecurityBug();
     }
 
-    /** Describes how much was tested. */
     private LitmusReport extentReport() {
         UserTests.TreeContext tree = treeContext;
         return new LitmusReport(table, !triage.hasEndedEarly(), tree == null ? null : tree.coverage());

@@ -26,18 +26,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs one litmus test on a booted kernel. A litmus test is a short list of system calls. It may have variables, and
- * each choice of their values is one case of the test.
- *
- * <p>To <em>sweep</em> a kernel is to run every case on it, and to collect the outcomes ({@link Sweep}). A case with
- * {@code delay=*} runs many times, preempted at one point after another. A case with {@code fail-nth=*} runs many times
- * too, with one allocation after another made to fail.
- *
- * <p>This class sweeps the kernel under test, and then the base (the kernel without the patch) if there is one.
- * {@link Triage} decides whether the failures are new. {@link LitmusReporter} then turns the outcomes into test
- * results.
- */
+/** Runs every case of one litmus test on the tested kernel, and then on the base if there is one. */
 final class LitmusRun {
     private final KernelRun run;
     private final UserTests.@Nullable TreeContext treeContext;
@@ -49,7 +38,7 @@ final class LitmusRun {
 
     private final RunnableCases runnableCases;
 
-    /** {@code treeContext} is null if the user gave a ready-made kernel image, and not a source tree. */
+    /** {@code treeContext} is null for a kernel image. */
     LitmusRun(KernelRun run, UserTests.@Nullable TreeContext treeContext, Debugger debugger, Litmus parsed) {
         this.run = run;
         this.treeContext = treeContext;
@@ -62,24 +51,16 @@ final class LitmusRun {
         this.test = runnableCases.test();
     }
 
-    /** Returns why this kernel cannot run the program of a case, or null if it can. */
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
         Feature missingFeature = kernel.missingFeatureFor(program);
         if (missingFeature == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }
-        // FAIL_NTH is the injection of allocation failures, which a kernel that is built with --tree supports.
         String advice = isImage && missingFeature.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
         return "needs " + missingFeature + " (pagetwin's probe: "
                 + kernel.missing().get(missingFeature) + ")" + advice;
     }
 
-    /**
-     * Runs the test, and adds its results to the summary.
-     *
-     * @param exhaustive whether races are preempted at every instruction
-     * @param progressShare the part of the remaining progress bar that the test takes
-     */
     void runAndReport(boolean exhaustive, double progressShare) {
         runnableCases.caveats().forEach(run.summary()::addCaveat);
         if (test.cases().isEmpty()) {
@@ -96,11 +77,9 @@ final class LitmusRun {
         } finally {
             triage.report(completed);
         }
-        // Report which failures of the base the patch has fixed.
         new FixedFailures(run).report(triage.baseFailures());
     }
 
-    /** Sweeps the kernel under test, and then the base unless a failure has ended the test. */
     private OutcomeTable<Sweep> sweep(boolean exhaustive, double progressShare) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
@@ -121,15 +100,14 @@ final class LitmusRun {
         }
     }
 
-    /** Sweeps the base, and checks that its differences from the {@code tested} sweep are not due to chance. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         run.releaseVms();
         try (Engine engine = withDiskCache(vm, openEngineForBase(vm, base))) {
             Sweep baseSweep = new Sweep(base, run.features(), engine, new BaseListener(), /* checksLeaks= */ false);
             baseSweep.run(test.cases(), exhaustive);
             if (!exhaustive) {
-                // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
-                // chance. So each sweep now looks for the outcomes that only the other sweep has seen.
+                // A sweep only samples the preemption points, so each looks for the outcomes that only the other has
+                // seen.
                 baseSweep.lookForOutcomesOf(tested);
                 tested.lookForOutcomesOf(baseSweep);
             }
@@ -142,7 +120,6 @@ final class LitmusRun {
         }
     }
 
-    /** Returns an engine that runs programs in parallel on the kernel under test, and can compare it with the base. */
     private Engine openEngineForTested() {
         Runner base = run.base();
         return openEngine(
@@ -150,7 +127,6 @@ final class LitmusRun {
                 new Kernels(run.features(), Patch.NONE, run.runner().image(), base == null ? null : base.image()));
     }
 
-    /** Returns an engine that runs programs in parallel on the base, and compares it with no other kernel. */
     private Engine openEngineForBase(VmConfig baseVm, Runner base) {
         return openEngine(
                 new Campaign(baseVm, /* base= */ null, run.features(), Patch.NONE),
@@ -158,39 +134,25 @@ final class LitmusRun {
     }
 
     /**
-     * Opens an engine. Both arguments name the same kernels. They have {@link Patch#NONE}, because a litmus test runs
-     * the calls that the user wrote, and is not steered towards the patch as a search is.
-     *
-     * @param description the kernels, in a form that can be sent to the machines of a cluster
-     * @param localVms the kernels' VMs on this machine
+     * Both arguments name the same kernels, with {@link Patch#NONE}, because a litmus test is not steered to the patch.
      */
     private Engine openEngine(Campaign description, Kernels localVms) {
         return run.target().search().engine(description, localVms, run.context());
     }
 
-    /**
-     * Wraps the base's engine in a {@link Journal}, which saves results on disk and reuses them. An author runs a test
-     * again after each change of the patch, and the base stays the same.
-     */
+    /** An author runs a test again after each change of the patch, and the base stays the same. */
     private Engine withDiskCache(VmConfig baseVm, Engine engine) {
         Store cache = new Store(Directories.parent(baseVm.image()), cacheKey(baseVm), run.summary()::noteFileError);
         return new Journal(cache, engine, run.context().stop());
     }
 
-    /**
-     * Identifies the base's saved results: by the base itself, and by which of its instructions the patch changes. The
-     * patch's new code is left out, so that the author can edit it and still reuse the results.
-     */
+    /** Leaves out the patch's new code, so that the author can edit it and still reuse the base's results. */
     private Campaign cacheKey(VmConfig baseVm) {
         Code changedInBase = Code.of(baseVm.changedCode());
         Patch withoutNewCode = new Patch(/* changed= */ Code.NONE, /* functions= */ Code.NONE, changedInBase);
         return new Campaign(baseVm, /* base= */ null, run.features(), withoutNewCode);
     }
 
-    /**
-     * If the test has found a new bug that will get a result, records the kernel log for that result. Does nothing
-     * after an interrupt, or if the log could disclose a security bug.
-     */
     private void recordKernelLogOfNewBug() {
         if (triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
             return;
@@ -201,7 +163,6 @@ final class LitmusRun {
         }
     }
 
-    /** Has the failures of the kernel under test judged as they occur. */
     private final class TestedListener extends SweepListener {
         @Override
         public void take(JobResult result) {
@@ -214,7 +175,7 @@ final class LitmusRun {
         }
     }
 
-    /** Only records the failures of the base. They need no judging, since the patch cannot have caused them. */
+    /** The base's failures need no judging, since the patch cannot have caused them. */
     private final class BaseListener extends SweepListener {
         @Override
         public void take(JobResult result) {
@@ -231,9 +192,7 @@ final class LitmusRun {
         }
     }
 
-    /** Receives the results and the progress of a sweep, and tells it when to stop. */
     private abstract class SweepListener implements Sweep.Listener {
-        /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
         @Override
         public boolean shouldStop() {
             return triage.hasEndedEarly();

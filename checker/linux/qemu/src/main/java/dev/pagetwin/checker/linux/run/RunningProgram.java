@@ -6,11 +6,7 @@ import dev.pagetwin.checker.linux.report.ProgramReport;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/**
- * Shows the progress of a user's own test program while it runs on one kernel. The program may run several times. If
- * {@code showsOutput} is set and the first run takes longer than a second, the output of that run is shown too, line by
- * line.
- */
+/** Shows the progress of a user's program on one kernel, and perhaps the output of a long first run. */
 final class RunningProgram {
     /** The output of a run that is shorter than this is shown only in the report. */
     private static final Duration DELAY_BEFORE_OUTPUT = Duration.ofSeconds(1);
@@ -22,7 +18,6 @@ final class RunningProgram {
     private final StringBuilder output = new StringBuilder();
     private int charactersShown;
 
-    /** @param name the label for the progress line, such as "cow.c" or, without the patch, "cow.c on the base" */
     RunningProgram(String name, RunContext context, boolean showsOutput, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.name = name;
@@ -30,15 +25,12 @@ final class RunningProgram {
         this.showsOutput = showsOutput;
     }
 
-    /** The output of the first run so far, one character for each byte. Empty unless {@code showsOutput} is set. */
+    /** One character for each byte of the first run. Empty unless {@code showsOutput} is set. */
     String output() {
         return output.toString();
     }
 
-    /**
-     * Returns the watcher of one run. A program may run several times, with start times that vary its timing.
-     * {@code runIndex} numbers those runs from 0.
-     */
+    /** {@code runIndex} counts from 0. */
     ProgramMonitor.Watcher watcherOfRun(int runIndex) {
         long startNanos = nanoTime.getAsLong();
         return new ProgramMonitor.Watcher() {

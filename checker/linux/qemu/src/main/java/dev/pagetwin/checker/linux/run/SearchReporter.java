@@ -16,12 +16,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reports a search for kernel bugs after {@link KernelSearch} has run it: what was tested, how the kernel's behaviour
- * differs from the <em>base</em> (the kernel without the patch), and which failures of the base the patch fixes. The
- * bugs themselves are in the summary already.
+ * Reports what a search has tested, and what the patch changes or fixes. The bugs are in the summary already.
  *
- * @param triage holds the failures that the search has met
- * @param comparison the differences from the base; null if a failure or an interrupt has cut the search short
+ * @param comparison null if a failure or an interrupt has cut the search short
  */
 record SearchReporter(
         KernelRun run,
@@ -29,19 +26,12 @@ record SearchReporter(
         Triage triage,
         @Nullable Comparison comparison) {
     /**
-     * The worst rank that {@link #keepSamples} accepts. The corpus ranks each tested call by what it was the first to
-     * do. Ranks 0 to 2 mean a new path through the changed functions, or a known path with a new type of call or from a
-     * simpler state. Higher ranks mean only new details, such as other arguments.
+     * Ranks 0 to 2 mean a new path through the changed functions, or a known one with a new type of call or from a
+     * simpler state. Higher ranks mean only new details.
      */
     private static final int MAX_SAMPLE_RANK = 2;
 
-    /**
-     * Adds the results and notes to the run's summary.
-     *
-     * @param seed the seed of the search's random numbers
-     * @param depth the depth of {@code linux explore}, or {@link SearchReport#NO_DEPTH}
-     * @param policy says whether a difference in behaviour fails the run
-     */
+    /** {@code depth} is that of {@code linux explore}, or {@link SearchReport#NO_DEPTH}. */
     void report(long seed, int depth, ChangeResults.Policy policy) {
         noteHowSearchRan(seed);
         keepSamples();
@@ -65,7 +55,6 @@ record SearchReporter(
         new FixedFailures(run).report(triage.baseFailures());
     }
 
-    /** Adds the notes on the seed, on resumed and replayed work, and on what the kernel could not test. */
     private void noteHowSearchRan(long seed) {
         KernelSummary summary = run.summary();
         // With --resume, the engine is a Journal, which reuses saved results.
@@ -79,10 +68,7 @@ record SearchReporter(
         GuestLimitNotes.reportMissingFeatures(summary, run.features());
     }
 
-    /**
-     * Keeps a few programs for each path through the patch. Lines that the patch deletes exist only in the base, so
-     * these samples later run there to measure the coverage of those lines.
-     */
+    /** Keeps a few programs for each path through the patch, to measure the deleted lines on the base later. */
     private void keepSamples() {
         for (Corpus.NovelTransition entry : search.corpus().novelTransitions()) {
             if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {
@@ -91,7 +77,6 @@ record SearchReporter(
         }
     }
 
-    /** Reports and returns the differences from the base that the specification allows. */
     private List<SearchReport.ReportedChange> reportBehaviourChanges(ChangeResults.Policy policy) {
         if (comparison == null || !search.corpus().kernels().hasBase()) {
             return List.of();

@@ -15,16 +15,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The user's options for how and where to search a kernel for failures. The tests run either in this process or on a
- * cluster of other machines.
+ * The user's options for how and where to search.
  *
- * @param cache the directory of downloaded and built files
  * @param mirror where a machine of the cluster fetches QEMU, if it has none
- * @param userGaveSeed whether the user has chosen the random seed
- * @param strategies the kinds of test that {@code linux check} runs, such as races or fault injection
  * @param resume the directory in which {@code --resume} saves results, or null
  * @param cluster null to search in this process
- * @param rerunInstructions the lines of the report that say how to run the search again
  */
 public record SearchSettings(
         KernelCache cache,
@@ -34,25 +29,16 @@ public record SearchSettings(
         @Nullable Path resume,
         @Nullable Cluster cluster,
         List<String> rerunInstructions) {
-    /**
-     * The seed without {@code --seed} and {@code --for}. The search that records which calls reach each kernel function
-     * always uses it.
-     */
+    /** The seed without {@code --seed} and {@code --for}. The search for the index always uses it. */
     public static final long DEFAULT_SEED = 0;
 
-    /**
-     * Returns an engine, which runs the search's tests in parallel.
-     *
-     * @param campaign describes the kernels to the machines of a cluster
-     * @param kernels provides the VMs if there is no cluster
-     */
+    /** {@code campaign} describes the kernels to a cluster, and {@code kernels} provides the VMs without one. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
         return engine(campaign, kernels, /* singleThreadedSteps= */ 0, context);
     }
 
     /**
-     * Like the method above. Without a cluster, the engine uses only one thread until it has done the work of
-     * {@code singleThreadedSteps} average system calls, since each further thread must boot VMs of its own.
+     * A local engine keeps to one thread for {@code singleThreadedSteps}, since each further one must boot its own VMs.
      */
     Engine engine(Campaign campaign, Kernels kernels, long singleThreadedSteps, RunContext context) {
         Cluster remote = cluster;
@@ -62,7 +48,6 @@ public record SearchSettings(
                 : new ClusterEngine(remote, threads, campaign, cache, mirror, context.stop());
     }
 
-    /** How many tests run at a time: the number that the user has given, or else the number of cores. */
     public int threads(RunContext context) {
         Cluster remote = cluster;
         Integer given = context.threads();
@@ -72,7 +57,6 @@ public record SearchSettings(
         return remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
     }
 
-    /** These settings without {@code --resume}. */
     public SearchSettings withoutResume() {
         return new SearchSettings(
                 cache, mirror, userGaveSeed, strategies, /* resume= */ null, cluster, rerunInstructions);

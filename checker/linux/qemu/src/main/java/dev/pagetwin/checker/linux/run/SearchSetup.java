@@ -22,14 +22,10 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What is needed to start a search for failures: the kernels, the patch if there is one, and any saved results.
- * {@link KernelSearch} creates it once, and calls {@link #open} for each of its searches.
+ * What is needed to start a search. {@code resumeStore} is null without {@code --resume}.
  *
- * @param campaign describes the VMs and the patch. It is sent to a cluster's workers, and is the key of saved results
- * @param kernels the tested kernel and its base, which is the kernel without the patch
- * @param validStarts the initial states of memory, such as a swapped-out huge page, that the tested kernel supports
+ * @param campaign is sent to a cluster's workers, and is the key of saved results
  * @param changedFunctions the names of the tested kernel's functions that contain changed instructions
- * @param resumeStore where {@code --resume} saves results, so that a later run can continue; null without that option
  */
 record SearchSetup(
         KernelRun run,
@@ -38,15 +34,7 @@ record SearchSetup(
         ValidStartStates validStarts,
         Set<String> changedFunctions,
         @Nullable Store resumeStore) {
-    /**
-     * A search that is ready to run or to continue. Running it to its end closes the engine. Otherwise the caller must
-     * close the engine.
-     *
-     * @param corpus collects what the search learns
-     * @param starts the initial states of memory from which the tests start
-     * @param scheduler chooses the next tests
-     * @param engine runs the tests
-     */
+    /** Running a search to its end closes the engine. Otherwise the caller must close it. */
     record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
 
     static SearchSetup of(KernelRun run) {
@@ -77,14 +65,7 @@ record SearchSetup(
         return new SearchSetup(run, campaign, kernels, validStarts, changedFunctions, resumeStore);
     }
 
-    /**
-     * Starts an engine, and returns a search that runs on it. With {@code --resume}, a {@link Journal} wraps the
-     * engine. The journal saves each result, and reuses a saved result where it can.
-     *
-     * @param shares the generators of tests, each with its share of the budget
-     * @param singleThreadedSteps how much work, counted in average system calls, the engine does before it starts
-     *     further threads
-     */
+    /** Starts an engine, which with {@code --resume} saves and reuses its results. */
     Search open(SearchPlan plan, List<Scheduler.Share> shares, long singleThreadedSteps) {
         Engine engine = run.target().search().engine(campaign, kernels, singleThreadedSteps, run.context());
         Store store = resumeStore;
@@ -94,7 +75,6 @@ record SearchSetup(
         return new Search(plan.corpus(), plan.starts(), new Scheduler(plan.corpus(), shares), engine);
     }
 
-    /** Whether the patch changes a function of the base, by adding code to it or by deleting code from it. */
     boolean isChangedByPatch(KernelFunction baseFunction) {
         // patch().old() has the base's instructions that the patch changes or deletes.
         return changedFunctions.contains(baseFunction.name())

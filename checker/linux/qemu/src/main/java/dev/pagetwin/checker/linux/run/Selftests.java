@@ -15,15 +15,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Compiles the kernel selftests (in {@code tools/testing/selftests}) that a patch series adds or changes, so that
- * {@code linux check} can run them. A test that cannot run here is skipped with a note. A test that does not compile
- * is skipped too, unless the series has caused the compile error.
+ * Compiles the selftests that a series adds or changes. One that cannot run or compile here is skipped with a note,
+ * unless the series has caused the compile error.
  */
 public final class Selftests {
-    /** Matches a directory of another architecture in a path, such as {@code /x86_64/}. */
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("/(x86|powerpc|riscv|s390|sparc|loongarch)\\w*/");
 
-    /** A source file or script among the selftests, such as {@code tools/testing/selftests/mm/cow.c}. */
     private static final String TEST_SOURCE = UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)";
 
     /** Matches a compile error about a library, tool or generated file that pagetwin's build lacks. */
@@ -41,7 +38,6 @@ public final class Selftests {
         this.summary = summary;
     }
 
-    /** Whether a program is a selftest that also exists in the base, which is the tree without the series. */
     static boolean isInBase(UserProgram program, List<Series.FileChange> changes) {
         // Only a selftest belongs to a kernel tree.
         boolean isSelftest = program.tree() != null;
@@ -49,11 +45,9 @@ public final class Selftests {
     }
 
     /**
-     * Compiles the changed selftests. For each changed source file that will not run, adds a note to the summary.
+     * Leaves out the {@code named} programs, which run anyway.
      *
-     * @param named the programs on the user's command line. They run anyway, so this method leaves them out
-     * @param build compiles a program in one version of the tree, with or without the series, and returns its archive
-     *     for the initramfs
+     * @param build compiles a program with or without the series, and returns its archive for the initramfs
      * @throws BadInput if a selftest does not compile, and the series is the cause
      */
     public static List<CompiledProgram> of(
@@ -75,7 +69,6 @@ public final class Selftests {
         return selftests.programs;
     }
 
-    /** Whether a change creates the source file of a program. A new file has no earlier text. */
     private static boolean createsFileOf(UserProgram program, Series.FileChange change) {
         return change.before().isEmpty() && program.file().equals(Path.of(change.path()));
     }

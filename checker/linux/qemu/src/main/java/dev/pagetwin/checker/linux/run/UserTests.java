@@ -24,16 +24,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The user's own tests, as given to {@code linux run} or {@code linux check --run}. There are two kinds: litmus tests
- * (short lists of system calls, run by {@link LitmusRun}) and programs, in C or as arm64 binaries. The tests are
- * {@link #read} before the kernel is built, so that mistakes in them show early. Then the programs are compiled, and
- * all tests run on a booted kernel.
+ * The user's litmus tests and programs. They are {@link #read} before the kernel is built, so that mistakes show early.
  *
- * @param exhaustive whether a racing call that a litmus test marks with {@code delay=*} is preempted at every
- *     instruction, and not only at a sample of them
- * @param programs the programs as the user has named them
- * @param compiled the compiled programs; empty until {@code compile} has been called
- * @param unrun the files that were refused or skipped
+ * @param exhaustive whether {@code delay=*} preempts at every instruction, and not only at a sample
+ * @param compiled empty until {@code compile} has been called
  */
 public record UserTests(
         List<Litmus> litmus,
@@ -44,26 +38,18 @@ public record UserTests(
     public static final UserTests NONE =
             new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of(), new UnrunFiles());
 
-    /** The message of {@code linux run} if all tests pass. */
     public static final String PASSED = "no new failure";
 
-    /** The share of the remaining progress bar that the tests take if a search for further failures follows them. */
     private static final double SHARE_BEFORE_SEARCH = 0.2;
 
     /**
-     * Extra information for the tests, which exists only if the kernel was built from a source tree ({@code --tree}).
-     *
-     * @param coverage maps the lines that the patch series changes to instructions; null without a series
-     * @param ranOnBase the run's own {@link KernelRun#ranOnBase}. The tests add to it the instructions that their
-     *     programs run on the base, the kernel without the series
+     * Exists only for {@code --tree}. {@code coverage} is null without a series. The tests add to {@code ranOnBase}.
      */
     public record TreeContext(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
     /**
-     * Reads the tests that the arguments name. Each argument is a program, a litmus file, a directory of litmus files,
-     * or {@code -} for standard input.
+     * Each argument is a program, a litmus file, a directory of them, or {@code -} for standard input.
      *
-     * @param kernelTree the directory of {@code --tree}, or null
      * @throws BadInput if all tests are refused
      */
     public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path kernelTree) {
@@ -91,23 +77,18 @@ public record UserTests(
     }
 
     /**
-     * A copy with {@code exhaustive} replaced. {@link #read} rejects {@code --exhaustive} if no test has a use for it.
-     * {@code --watch} avoids that check with this method, since it reads only the files that the user has just saved.
+     * Lets {@code --watch}, which reads only the files just saved, avoid {@link #read}'s check that a test needs the
+     * option.
      */
     public UserTests withExhaustive(boolean everyInstruction) {
         return new UserTests(litmus, everyInstruction, programs, compiled, unrun);
     }
 
-    /**
-     * Returns a copy with the programs compiled, for testing a ready-made kernel image.
-     *
-     * @throws BadInput with the compiler's error
-     */
+    /** @throws BadInput with the compiler's error */
     public UserTests compile(ProgramBuilder builder) {
         return compile(builder, /* changes= */ List.of(), /* selftests= */ List.of());
     }
 
-    /** Returns a copy with the programs compiled, and with the kernel selftests that a patch series changes added. */
     public UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
         List<CompiledProgram> ready = new ArrayList<>();
         for (UserProgram program : programs) {
@@ -147,12 +128,7 @@ public record UserTests(
         return litmus.isEmpty() && compiled.isEmpty();
     }
 
-    /**
-     * Runs the litmus tests, and then the programs.
-     *
-     * @param treeContext null for a ready-made kernel image
-     * @param progressShare the share of the remaining progress bar that the tests take
-     */
+    /** {@code treeContext} is null for a kernel image. */
     public void run(KernelRun run, @Nullable TreeContext treeContext, double progressShare) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, treeContext == null ? null : treeContext.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
@@ -161,7 +137,6 @@ public record UserTests(
                     .runAndReport(exhaustive, progressShare / testsLeft);
         }
         if (treeContext != null && !compiled.isEmpty()) {
-            // Tell the user if the kernel's config limits the address space that the programs can use.
             String config =
                     Directories.readLatin1(treeContext.kernels().patched().config());
             AddressSpaceNote.forConfig(config).ifPresent(note -> run.summary().note(Topic.NOTE, note));
@@ -173,9 +148,7 @@ public record UserTests(
         }
     }
 
-    /**
-     * Runs these tests, and then {@code search}. With {@code --fail-fast}, the search is skipped if a test has failed.
-     */
+    /** With {@code --fail-fast}, the search is skipped if a test has failed. */
     public void runThenSearch(KernelRun run, @Nullable TreeContext treeContext, Runnable search) {
         run(run, treeContext, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::failsRun)) {

@@ -19,10 +19,8 @@ public interface WholeKernel extends Target {
         return replay(files, DebugRequest.NONE, context);
     }
 
-    /** Searches the kernel's page states up to a depth, and compares it with its base if it has one. */
     RunResult explore(ExploreRequest request, RunContext context);
 
-    /** Returns this kernel for any number of runs of the user's tests. */
     OpenKernel open();
 
     /** A check that begins with the user's tests. */

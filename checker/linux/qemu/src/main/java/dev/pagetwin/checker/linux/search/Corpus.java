@@ -13,52 +13,26 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects what a search for kernel bugs has learnt so far, like the corpus of a coverage-guided fuzzer. The
- * {@link Scheduler} adds the result of each job (a batch of tests). The test generators ({@link Source}) read the
- * corpus to plan further jobs. Not thread-safe.
- *
- * <p>The basic test is a {@link Transition}. It builds a state of memory, makes one system call (a {@link Move}), and
- * checks the result. A state is a <em>start state</em>, such as a swapped-out shared folio, followed by any earlier
- * calls. Each transition goes through four stages here:
- *
- * <ol>
- *   <li>The {@link TransitionLog} stores it for the report. A failed transition goes no further.
- *   <li>{@link PatchProgress} notes how near its call came to the code that the patch changes.
- *   <li>{@link PathOdds} learns from which start states the call reaches that code.
- *   <li>The {@link NoveltyTracker} tells whether it did something new, such as running new kernel code. If so, it joins
- *       the {@link #novelTransitions}, from which the generators derive new tests.
- * </ol>
+ * What a search has learnt so far, like the corpus of a coverage-guided fuzzer. The {@link Scheduler} adds each job's
+ * result, and each {@link Source} plans further jobs from the {@link #novelTransitions}. Not thread-safe.
  */
 public final class Corpus {
-    /**
-     * Added to the {@link NovelTransition#rank} of a transition that only builds its state and reads the pages back,
-     * with no call to test. The code of all those auxiliary calls counts as its coverage, so it looks new too easily.
-     */
+    /** A transition without a call counts the code of all its auxiliary calls, so it looks new too easily. */
     private static final int RANK_PENALTY_WITHOUT_CALL = 2;
 
     /** How near a transition has come to the patch. The nearest comes first. */
     public enum Distance {
-        /**
-         * The call ran a changed instruction, or behaves differently without the patch. Also used if there is no patch.
-         */
+        /** The call ran a changed instruction or behaves differently, or there is no patch. */
         AT_PATCH,
-        /** The call entered a changed function. */
         IN_CHANGED_FUNCTION,
-        /** The call entered no changed function. */
         ELSEWHERE;
 
-        /** Whether this distance is at least as near to the patch as {@code limit}. */
         public boolean isWithin(Distance limit) {
             return compareTo(limit) <= 0;
         }
     }
 
-    /**
-     * A transition that brought something new, such as kernel code that had not run before.
-     *
-     * @param rank how valuable the transition is, with 0 as the best: the position of its best {@link Novelty} in that
-     *     enum, which lists the most valuable first, plus a penalty if it tests no call
-     */
+    /** {@code rank} is the position of the transition's best {@link Novelty}, with 0 as the best, plus any penalty. */
     public record NovelTransition(Transition transition, Distance distance, int rank) {}
 
     private final Kernels kernels;
@@ -71,19 +45,13 @@ public final class Corpus {
     private final NoveltyTracker noveltyTracker;
     private final List<NovelTransition> novelTransitions = new ArrayList<>();
 
-    /** The sum of all jobs' results; see {@link #total()}. */
     private final JobResult total = JobResult.empty();
 
     private final Set<State> statesWithPassedRace = new HashSet<>();
     private final DifferingStates differingStates = new DifferingStates();
     private boolean changesBehaviour;
 
-    /**
-     * Creates an empty corpus.
-     *
-     * @param buildsIndex true if the search looks for no bugs, and only builds the <em>index</em>: a record of which
-     *     calls reach each function of the unpatched kernel. The generators read this to plan their tests accordingly
-     */
+    /** {@code buildsIndex} is true if the search looks for no bugs, and only builds the index. */
     public Corpus(Kernels kernels, boolean buildsIndex) {
         this.kernels = kernels;
         this.buildsIndex = buildsIndex;
@@ -92,7 +60,6 @@ public final class Corpus {
         this.noveltyTracker = new NoveltyTracker(kernels.patch(), differingStates);
     }
 
-    /** Learns from the result of a job. */
     public void add(JobResult result) {
         total.coverage().or(result.coverage());
         total.branches().addAll(result.branches());
@@ -107,7 +74,6 @@ public final class Corpus {
         result.transitions().forEach(tested -> addTransition(tested.transition(), tested.code()));
     }
 
-    /** Learns from one transition, whose call ran the instructions {@code executed}. */
     private void addTransition(Transition transition, Code executed) {
         log.add(transition);
         if (transition.failed()) {
@@ -116,8 +82,7 @@ public final class Corpus {
         changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
         Distance distance = patchProgress.add(transition, executed);
 
-        // PathOdds learns only from calls that have entered a changed function at least once, in any state. Other calls
-        // say nothing about which states lead to the patch.
+        // A call that has never entered a changed function says nothing about which states lead to the patch.
         if (transition.hasCall() && patchProgress.nearestDistanceOf(transition.move()) != Distance.ELSEWHERE) {
             pathOdds.add(transition, distance);
         }
@@ -139,63 +104,50 @@ public final class Corpus {
         return buildsIndex;
     }
 
-    /** The valid start states of the kernel under test. */
     public ValidStartStates validStartStates() {
         return validStartStates;
     }
 
     // Queries for planning further tests.
 
-    /** The transitions that were new in some way, in the order of their discovery. The list only grows. */
+    /** In the order of their discovery. The list only grows. */
     public List<NovelTransition> novelTransitions() {
         return novelTransitions;
     }
 
-    /** The states in which the patched and the unpatched kernel differ. */
     public DifferingStates differingStates() {
         return differingStates;
     }
 
-    /** Whether the {@link TransitionLog} has a test of this call in this state. */
     public boolean hasTested(State from, Move move) {
         return log.contains(from, move);
     }
 
-    /** The instructions that the calls of transitions have run, leaving out failed transitions. */
+    /** Leaves out failed transitions. */
     public BitSet codeRunByTransitions() {
         return noveltyTracker.codeRunByTransitions();
     }
 
-    /** The greatest distance at which transitions are still worth further tests. It shrinks as the patch is covered. */
+    /** The greatest distance that is still worth further tests. It shrinks as the patch is covered. */
     public Distance maxUsefulDistance() {
         return patchProgress.maxUsefulDistance(total.coverage());
     }
 
-    /**
-     * Returns how near this call has ever come to the patch, whatever the state, the process and the range of pages.
-     * Transitions that {@link Transition#hasDifferences have differences} do not count.
-     */
+    /** Over all states, processes and ranges. Transitions with differences do not count. */
     public Distance nearestDistanceOf(Move move) {
         return patchProgress.nearestDistanceOf(move);
     }
 
-    /**
-     * Estimates the chance that a transition's call still runs the same part of the patch if one property of its start
-     * state, such as the folio size, is changed to {@code other}.
-     */
+    /** Estimates the chance if one property of the start state is changed to {@code other}. */
     public double chanceToRunSamePatchCode(Transition transition, Dimension.Value other) {
         return pathOdds.chanceToRunSamePatchCode(transition, other);
     }
 
-    /** Whether a transition has run changed code without the help of fault injection. */
     public boolean hasRunPatchWithoutInjection() {
         return patchProgress.hasRunPatchWithoutInjection();
     }
 
-    /**
-     * Whether a test has run changed code, and has behaved differently from the unpatched kernel. The difference may
-     * still prove to be noise.
-     */
+    /** The difference may still prove to be noise. */
     public boolean changesBehaviour() {
         return changesBehaviour;
     }
@@ -211,7 +163,7 @@ public final class Corpus {
 
     // Queries for the report.
 
-    /** The tested transitions, shortest first. Those that could disclose a security bug are marked as private. */
+    /** Shortest first. Those that could disclose a security bug are marked as private. */
     public List<Transition> transitions() {
         return log.transitions();
     }
@@ -221,20 +173,15 @@ public final class Corpus {
         return log.isPrivate(state);
     }
 
-    /** Counts the transitions that behave differently on the unpatched kernel, and whose state must be kept secret. */
     public long privateDifferenceCount() {
         return log.countPrivateDifferences();
     }
 
-    /**
-     * The coverage, branch outcomes, statistics and replayed counterexamples of all jobs, added up in one
-     * {@link JobResult}. The other lists of that result stay empty.
-     */
+    /** Has the coverage, branches, statistics and replays of all jobs. Its other lists stay empty. */
     public JobResult total() {
         return total;
     }
 
-    /** The number of states in which a race has run to its end and passed. */
     public int racedStateCount() {
         return statesWithPassedRace.size();
     }

@@ -14,48 +14,25 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the earlier test from which a test generator ({@link Source}) derives its next test, like the seed queue of
- * a fuzzer. Each generator has a queue of its own.
- *
- * <p>A test is a {@link Transition}. Its program sets up a start state of memory, may make some preparing calls, and
- * then makes the tested system call. The queue draws on the transitions that have found something new
- * ({@link Corpus#novelTransitions}). It leaves out those whose tested call has not come near enough to the code that
- * the patch changes. Each time the queue returns a transition, that transition has had a <em>turn</em>.
- *
- * <p>The queue alternates between two ways to choose:
- *
- * <ol>
- *   <li>It takes the most promising of all transitions, as rated by {@link #penalty}.
- *   <li>It finds the {@link TransitionGroup} that has had the fewest turns, and takes the most promising transition of
- *       that group. A group is, for example, all transitions that run one piece of the patch. Without groups, a piece
- *       that most calls run would crowd out a piece that few calls run.
- * </ol>
+ * Chooses the novel transition from which a {@link Source} derives its next test, like a fuzzer's seed queue. Turns go
+ * alternately to the best of all, and to the best of the {@link TransitionGroup} with the fewest turns. Without groups,
+ * a piece of the patch that most calls run would crowd out one that few run.
  */
 public final class CorpusQueue {
-    /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
+    /** Outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /** The divisor that turns a {@link Transition#complexity} into a penalty. */
     private static final int COMPLEXITY_POINTS_PER_PENALTY = 2;
 
-    /** The penalty for a program whose results the specification leaves undefined, so that they cannot be checked. */
     private static final int PENALTY_IF_UNCHECKED = 2;
 
-    /** A negative penalty, which favours a transition in which the kernel without the patch behaves differently. */
     private static final int PENALTY_IF_BASE_DIFFERS = -2;
 
-    /**
-     * One choice of the queue.
-     *
-     * @param earlierTurns how many turns the transition has had before
-     */
     public record Turn(Transition transition, int earlierTurns) {}
 
-    /** A transition of the corpus, with the groups that it belongs to and the number of turns that it has had. */
     private static final class Candidate {
         final Corpus.NovelTransition novel;
         final List<TransitionGroup> groups;
-        /** The {@link Transition#complexity}, computed once. */
         final int complexity;
 
         int turns;
@@ -72,7 +49,6 @@ public final class CorpusQueue {
     }
 
     private final Corpus corpus;
-    /** Selects the transitions that this queue's generator can use. */
     private final Predicate<Transition> wanted;
 
     private final int maxTurns;
@@ -83,44 +59,34 @@ public final class CorpusQueue {
     private final Map<TransitionGroup, Integer> turnsByGroup = new HashMap<>();
     private final int[] turnsByCallType = new int[CallType.values().length];
 
-    /** How many transitions of the corpus this queue has seen. */
     private int transitionsSeen;
 
-    /** Whether the next turn goes to the group with the fewest turns, and not to the best of all candidates. */
     private boolean choosesByGroupNext;
 
-    /**
-     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each
-     * transition.
-     */
+    /** {@code wanted} is asked once for each transition. */
     public CorpusQueue(Corpus corpus, int maxTurns, Predicate<Transition> wanted) {
         this.corpus = corpus;
         this.maxTurns = maxTurns;
         this.wanted = wanted;
     }
 
-    /** A queue that gives each wanted transition one turn. */
     public static CorpusQueue once(Corpus corpus, Predicate<Transition> wanted) {
         return new CorpusQueue(corpus, 1, wanted);
     }
 
-    /** A queue that gives each wanted transition any number of turns. */
     public static CorpusQueue repeating(Corpus corpus, Predicate<Transition> wanted) {
         return new CorpusQueue(corpus, Integer.MAX_VALUE, wanted);
     }
 
-    /** Takes the next turn. Returns null if no transition is waiting. */
     public @Nullable Turn nextTurn() {
         return takeTurnAmong(_ -> true);
     }
 
-    /** Takes the next turn, and returns its transition or null. */
     public @Nullable Transition nextTransition() {
         Turn turn = nextTurn();
         return turn == null ? null : turn.transition;
     }
 
-    /** Takes up to {@code count} turns, and returns their transitions. */
     public List<Transition> nextTransitions(int count) {
         List<Transition> taken = new ArrayList<>();
         while (taken.size() < count) {
@@ -133,16 +99,11 @@ public final class CorpusQueue {
         return taken;
     }
 
-    /**
-     * Takes up to {@code count} transitions whose start states agree in one property ({@link Dimension}).
-     * For example, with the dimension "folio" they all have the same folio size.
-     */
     public List<Transition> nextWithSameValueOf(int count, String dimension) {
         Transition first = nextTransition();
         if (first == null) {
             return List.of();
         }
-        // from() is all that precedes the tested call: the start state, and the preparing calls.
         Dimension.Value value = first.from().start().get(dimension);
         List<Transition> taken = new ArrayList<>(List.of(first));
         Predicate<Transition> hasSameValue =
@@ -166,7 +127,6 @@ public final class CorpusQueue {
                 .count();
     }
 
-    /** Gives a turn to the best acceptable candidate, chosen alternately from all and from one group. Null if none. */
     private @Nullable Turn takeTurnAmong(Predicate<Transition> isAcceptable) {
         queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
@@ -184,11 +144,7 @@ public final class CorpusQueue {
         return turn;
     }
 
-    /**
-     * Returns the members of the group that has had the fewest turns, among the groups within the distance
-     * {@code limit}. As an approximation, the distance of a group is that of its oldest member. If there is no such
-     * group, all candidates are returned.
-     */
+    /** As an approximation, a group has the distance of its oldest member. Without a group, returns all. */
     private List<Candidate> leastServedGroup(Distance limit) {
         List<Candidate> leastServed = candidates;
         int fewestTurns = Integer.MAX_VALUE;
@@ -203,7 +159,6 @@ public final class CorpusQueue {
         return leastServed;
     }
 
-    /** Counts a turn for a candidate, its groups and its type of call. Removes the candidate after its last turn. */
     private void countTurn(Candidate candidate) {
         candidate.groups.forEach(group -> turnsByGroup.merge(group, 1, Integer::sum));
         turnsByCallType[candidate.novel.transition().move().type().ordinal()]++;
@@ -214,9 +169,6 @@ public final class CorpusQueue {
         }
     }
 
-    /**
-     * Reads the transitions that the corpus has gained since the last call, and queues each transition that is wanted.
-     */
     private void queueNewTransitions() {
         while (transitionsSeen < corpus.novelTransitions().size()) {
             Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
@@ -232,22 +184,7 @@ public final class CorpusQueue {
         return candidatesByGroup.computeIfAbsent(group, _ -> new ArrayList<>());
     }
 
-    /**
-     * Rates a candidate; the lowest penalty comes first. The distance from the patch matters most. Among candidates at
-     * the same distance, each of the following adds 1:
-     *
-     * <ul>
-     *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel
-     *       transitions;
-     *   <li>each turn that the candidate has had;
-     *   <li>every two points of complexity. A preparing call counts two points, and a property of the start state that
-     *       differs from the default counts one;
-     *   <li>each doubling of the cost of its program;
-     *   <li>each doubling of the turns that its type of call has had.
-     * </ul>
-     *
-     * <p>Finally, the penalty rises if the results cannot be checked, and falls if the patch changes the behaviour.
-     */
+    /** The lowest penalty comes first. */
     private int penalty(Candidate candidate) {
         Transition transition = candidate.novel.transition();
         int penalty = PENALTY_PER_DISTANCE * candidate.novel.distance().ordinal();
@@ -256,20 +193,17 @@ public final class CorpusQueue {
         penalty += candidate.complexity / COMPLEXITY_POINTS_PER_PENALTY;
         penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
-        // An UNCHECKED program is less useful, since its results cannot be checked. A transition of the best rank is
-        // spared this penalty.
+        // An UNCHECKED program is less useful, since its results cannot be checked.
         boolean hasBestRank = candidate.novel.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
         }
-        // differs() tells whether the kernel without the patch behaves differently.
         if (transition.reach().differs()) {
             penalty += PENALTY_IF_BASE_DIFFERS;
         }
         return penalty;
     }
 
-    /** A rough binary logarithm: 0 for 0, 1 for 1, 2 for 2 and 3, and so on. */
     private static int bitLength(int number) {
         return Integer.SIZE - Integer.numberOfLeadingZeros(number);
     }

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.linux.search;
 
-/** A number in the {@link Statistics} of a run. */
 public enum Counter {
-    /** The work done; see {@link SearchBudget}. */
     STEPS("steps"),
     TRANSITIONS("transitions"),
     REPLAYED("counterexamples"),
@@ -19,7 +17,7 @@ public enum Counter {
     CHECKED_FOR_PAGING("programs checked for the rules on reclaim and mlock"),
     PAGING_BROKEN_ON_BASE("programs in which the base breaks one of those too"),
 
-    /** The jobs of fault injection that stopped at their limit, so that their call may have more points to fail. */
+    /** The jobs of fault injection that stopped at their limit. */
     CAPPED("calls with more to inject"),
     OVERLAPPED("schedules whose calls overlapped"),
     PREEMPTED_TWICE("schedules with two preemptions"),
@@ -36,7 +34,6 @@ public enum Counter {
         this.label = label;
     }
 
-    /** The counter's name in a report. */
     public String label() {
         return label;
     }

@@ -22,7 +22,7 @@ public enum CounterGroup {
     BBM_LEVEL,
     /** Checks of invariants, by the name of the invariant. */
     INVARIANT,
-    /** Judged calls, by the promise of the ABI that they test. For hibernation, the successful resumes. */
+    /** Judged calls, by the promise that they test. For hibernation, the successful resumes. */
     PROMISE,
     /** The failures in the programs of each promise. */
     BROKEN_PROMISE,
@@ -35,7 +35,6 @@ public enum CounterGroup {
     /** Runs of a litmus test that have no outcome, by the reason. */
     NO_OUTCOME;
 
-    /** The name of a member's counter in a report, such as {@code call mmap}. */
     String label(String member) {
         return Output.lowerCaseName(this).replace('_', ' ') + " " + member;
     }

@@ -17,14 +17,13 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs {@link Job}s, which are the batches of tests of a search for kernel bugs. An engine may run jobs in parallel,
- * but returns their results in the order of submission. So a search goes the same way on any engine.
+ * Runs {@link Job}s, perhaps in parallel. Results come in the order of submission, so a search is alike on any engine.
  */
 public interface Engine extends AutoCloseable {
     void submit(Job job);
 
     /**
-     * Waits for the result of the oldest job. The result may be incomplete if the search has been asked to stop.
+     * Waits for the oldest job. Its result may be incomplete after a stop.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
@@ -36,8 +35,7 @@ public interface Engine extends AutoCloseable {
     void close();
 
     /**
-     * Runs jobs on threads of this process. Each thread has a {@link Worker} of its own, which runs the job in VMs. The
-     * thread that calls {@link #take} runs jobs too, so a search with one thread starts no further thread or VM.
+     * Each thread has a {@link Worker}. The caller of {@link #take} runs jobs too, so one thread needs no further VM.
      */
     final class Threads implements Engine {
         private final Deque<FutureTask<JobResult>> pending = new ArrayDeque<>();
@@ -45,23 +43,15 @@ public interface Engine extends AutoCloseable {
         private final Map<Thread, Worker> workers = new ConcurrentHashMap<>();
         private final Function<Thread, Worker> newWorker;
 
-        /** The threads other than the caller's, or null if there are none. */
         private final @Nullable ExecutorService helpers;
 
-        /**
-         * How much more work the caller's thread does alone before the helpers start, in steps. A step is about the
-         * cost of one system call.
-         */
         private long stepsAlone;
 
         public Threads(Kernels kernels, int threads, Stop stop) {
             this(kernels, threads, /* stepsAlone= */ 0, stop);
         }
 
-        /**
-         * Creates an engine whose helper threads start only after the caller's thread has done {@code stepsAlone} steps
-         * of work. Starting them is costly, since each thread has to boot VMs of its own.
-         */
+        /** Helpers start only after {@code stepsAlone} steps, since each has to boot VMs of its own. */
         public Threads(Kernels kernels, int threads, long stepsAlone, Stop stop) {
             this.stepsAlone = stepsAlone;
             AtomicBoolean closedFlag = new AtomicBoolean();
@@ -90,8 +80,7 @@ public interface Engine extends AutoCloseable {
          */
         @Override
         public JobResult take() {
-            // Instead of waiting idly, run pending jobs until the oldest is done. If a helper has begun a task already,
-            // run() returns at once.
+            // Run pending jobs instead of waiting. If a helper has begun a task already, run() returns at once.
             for (FutureTask<JobResult> task : pending) {
                 if (pending.element().isDone()) {
                     break;
@@ -102,7 +91,7 @@ public interface Engine extends AutoCloseable {
                 JobResult result = pending.remove().get();
                 if (stepsAlone > 0) {
                     stepsAlone -= result.steps();
-                    // This has no effect until stepsAlone is used up. Then the helpers get all jobs that are pending.
+                    // This has no effect until stepsAlone is used up.
                     pending.forEach(this::offerToHelpers);
                 }
                 return result;

@@ -9,29 +9,22 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * Measures how many instructions later than its {@link Arg#DELAY} the interrupt of a race arrives. The jobs of races
- * subtract this latency from the moment at which they want to interrupt a call.
- */
+/** Measures how many instructions later than its {@link Arg#DELAY} the interrupt of a race arrives. */
 final class InterruptLatency {
-    /** How many races are measured. */
     private static final int SAMPLES = 5;
 
     /** The delay, in instructions, that each race asks for. */
     private static final int REQUESTED_DELAY = 3000;
 
-    /**
-     * The measured races. Each is an mmap against a sleep. The mmap populates 64 pages, so that it is still running
-     * when the interrupt arrives.
-     */
+    /** Each mmap populates 64 pages, so that it is still running when the interrupt arrives. */
     private static final Program RACES = Program.parse("setup pages=64"
             + ("; mmap len=64 populate=yes race=1 delay=" + REQUESTED_DELAY + "; sleep").repeat(SAMPLES));
 
     private InterruptLatency() {}
 
     /**
-     * Returns the latency in instructions, or 0 if no interrupt was seen. The result is a median, since a timer tick or
-     * a kernel thread can delay an interrupt by more than most calls take.
+     * In instructions, or 0 if no interrupt was seen. A median, since a timer tick or a kernel thread can delay one
+     * greatly.
      */
     static int measure(Runner runner, Call setup) {
         int pages = RACES.setup().get(Arg.PAGES);
@@ -40,7 +33,7 @@ final class InterruptLatency {
         Trace trace = runner.vm().run(races, /* profile= */ true);
         List<Integer> latencies = new ArrayList<>();
         for (int sample = 0; sample < SAMPLES; sample++) {
-            // Each race has two calls, the mmap first. Calls are counted from 1.
+            // Each race has two calls, the mmap first, and calls count from 1.
             int mmapCallNumber = 2 * sample + 1;
             int interruptTime = trace.firstInterruptDelay(mmapCallNumber);
             // A negative time means that no interrupt was seen.

@@ -6,20 +6,12 @@ import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The kernels of a search: the one under test, and the one that it is compared with. Each job takes VMs from the images
- * and returns them, so the images should be pools that keep their VMs booted.
- *
- * @param features the features of the kernel under test
- * @param base the kernel without the patch, or null
- */
+/** The kernels of a search. Each job takes VMs and returns them, so the images should be pools. */
 public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@Nullable Image base) {
-    /** Whether there is a base to compare with. */
     public boolean hasBase() {
         return base != null;
     }
 
-    /** Whether the instructions of a patch are known. */
     public boolean hasChangedCode() {
         return !patch.changed().isEmpty();
     }

@@ -15,27 +15,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks a batch of test programs for leaks of kernel memory.
+ * Runs programs in one boot, and reads the leak counters after the whole batch. Earlier programs disturb the timing, so
+ * a race or an injected failure runs as intended only in the first program.
  *
- * <ol>
- *   <li>The programs run one after the other in the same boot, each until its processes have exited.
- *   <li>The kernel's leak counters, such as the objects in each slab cache, are read after the whole batch. While
- *       they grow, the batch is repeated for a few more readings.
- *   <li>If a counter has grown, or the kernel crashes after the programs have ended, a {@link CulpritSearch} repeats
- *       the programs to find out which of them is to blame.
- * </ol>
- *
- * <p>A race or an injected failure depends on exact timing, and earlier programs in the same boot disturb the timing.
- * So a program with either runs as intended only if it is the first of the batch.
- *
- * @param transitions for each program, the {@link Transition} that it repeats: one call, tested in one state of memory.
- *     Empty if the programs come from elsewhere
+ * @param transitions the one that each program repeats; empty if the programs come from elsewhere
  */
 public record LeakCheck(List<Program> programs, List<Transition> transitions) implements Job {
-    /**
-     * Returns a check with one program for each transition, or null if there are none. Each program builds the state,
-     * makes the call, and then reads the pages back.
-     */
+    /** Returns null if there are no transitions. */
     public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities features) {
         List<Program> programs = transitions.stream()
                 .map(transition -> transition.addressSpaceAfter(features))
@@ -52,8 +38,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     }
 
     /**
-     * A possible security bug must stay secret. So its transition is added to the result as a private failure, which
-     * keeps reports from naming the call.
+     * A possible security bug becomes a private failure of its transition, which keeps reports from naming the call.
      */
     private void recordPrivateFailures(JobResult result) {
         for (JobResult.Failed failed : result.failures()) {
@@ -66,10 +51,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         }
     }
 
-    /**
-     * Runs programs, reports their failures and leaks, and returns their outcomes. A crash ends the batch, and the
-     * remaining programs form a new batch on a fresh kernel.
-     */
+    /** A crash ends the batch, and the remaining programs form a new batch on a fresh kernel. */
     public static List<Outcome> runAndCheck(Worker worker, List<Program> programs) {
         Runner runner = worker.tested().forgetPrefixAndGetRunner();
         List<Outcome> outcomes = new ArrayList<>();
@@ -107,15 +89,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     }
 
     /**
-     * Finds the programs of a batch that leak, or that crash the kernel after they have ended. Adds each to the
-     * worker's failures.
-     *
-     * <p>Suppose that a slab cache grows during the batch A, B, C, and that a reading after each program points to B.
-     * Then B is repeated alone. If it leaks alone, it is reported, and A and C are measured again without it. If not,
-     * it may leak only with the others, so A, B and C are repeated together.
+     * Finds the programs of a batch that leak, or crash after their end. A suspect is repeated alone first, and
+     * otherwise with the whole batch, since it may leak only with the others.
      */
     private record CulpritSearch(Worker worker, Runner runner) {
-        /** Does nothing if no counter has grown and the kernel has not crashed. */
         void reportCulprits(List<Program> programs, CounterReading growth) {
             Set<LeakCounter> grown = Set.copyOf(growth.usage().counters().keySet());
             Failure crash = growth.crash();
@@ -138,24 +115,19 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             }
         }
 
-        /**
-         * Reports a crash that came while a program was repeated. That program can have passed at first, since a race
-         * can end differently each time.
-         */
+        /** The program can have passed at first, since a race can end differently each time. */
         private void blameLastProgram(List<Program> programsRun, Failure crash) {
             int last = programsRun.size() - 1;
             Finding finding = new Finding(programsRun.subList(0, last), programsRun.get(last), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
         }
 
-        /** Reports the programs that leak or crash without the rest of the batch, and returns the other programs. */
         private List<Program> reportThoseThatFailAlone(List<Program> programs, Set<LeakCounter> grown) {
             List<Program> others = new ArrayList<>(programs);
             if (programs.size() == 1) {
-                // There is nothing to single out. The caller repeats the whole batch, which is this program alone.
+                // The caller repeats the whole batch, which is this program alone.
                 return others;
             }
-            // A suspect is a program that moves one of the grown counters, or crashes the kernel.
             for (Program suspect : runner.leakDetector(programs).findSuspects(grown)) {
                 boolean failsAlone = repeatAndReport(List.of(suspect));
                 if (failsAlone) {
@@ -165,10 +137,6 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             return others;
         }
 
-        /**
-         * Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there
-         * are any.
-         */
         private boolean repeatAndReport(List<Program> programs) {
             List<Program> earlier = programs.subList(0, programs.size() - 1);
             Program last = programs.getLast();

@@ -1,13 +1,9 @@
 package dev.pagetwin.checker.linux.search;
 
-/**
- * What a transition was the first to do, with the most valuable first. The {@link Corpus} ranks its transitions by
- * this.
- */
+/** What a transition was the first to do, with the most valuable first. */
 enum Novelty {
     /**
-     * A new path through the patch, a new difference from the base, or new code in a changed function. For a call that
-     * has nothing to do with the patch, any new code.
+     * A new path through the patch, difference from the base, or code in a changed function. Elsewhere, any new code.
      */
     NEW_PATH,
     /** A known path with a new type of call, or from a simpler state. */

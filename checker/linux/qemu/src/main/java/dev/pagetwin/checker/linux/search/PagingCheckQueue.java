@@ -8,11 +8,7 @@ import java.util.Queue;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The states that differ between the patched and the unpatched kernel, and that wait to be checked against the rules on
- * reclaim and mlock. {@link DifferingStates} fills the queue. The state with the best rank comes first, and among
- * equals the oldest.
- */
+/** The differing states that wait for the paging rules: the best rank first, and among equals the oldest. */
 final class PagingCheckQueue {
     private record Waiting(State state, DifferenceRanker.Rank rank, int arrival) {}
 
@@ -20,14 +16,12 @@ final class PagingCheckQueue {
             new PriorityQueue<>(Comparator.comparing(Waiting::rank).thenComparingInt(Waiting::arrival));
     private final Set<State> everQueued = new HashSet<>();
 
-    /** Queues a state, unless it has been queued before. */
     void add(State state, DifferenceRanker.Rank rank) {
         if (everQueued.add(state)) {
             waiting.add(new Waiting(state, rank, everQueued.size()));
         }
     }
 
-    /** Takes the next state. Returns null if none is waiting. */
     @Nullable
     State poll() {
         Waiting next = waiting.poll();

@@ -17,7 +17,6 @@ public record Patch(Code changed, Code functions, Code old) {
     /** No patch: all code is of equal interest. */
     public static final Patch NONE = new Patch(Code.NONE, Code.NONE, Code.NONE);
 
-    /** Finds the changed functions among {@code functions}, which are all functions of the patched kernel. */
     public static Patch of(BitSet changed, List<KernelFunction> functions, BitSet old) {
         Code code = Code.of(changed);
         int[] bounds = functions.stream()
@@ -27,7 +26,6 @@ public record Patch(Code changed, Code functions, Code old) {
         return new Patch(code, functions.isEmpty() ? code : new Code(bounds), Code.of(old));
     }
 
-    /** Whether the instructions {@code executed} include a changed one. */
     public boolean isRunBy(Code executed) {
         return !executed.within(changed).isEmpty();
     }

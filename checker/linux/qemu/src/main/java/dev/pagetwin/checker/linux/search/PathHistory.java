@@ -12,21 +12,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Remembers the circumstances under which tests have taken one path through the code that a kernel patch changes, and
- * tells what is new about a further test on that path. {@link NoveltyTracker} has one history for each path.
- *
- * <p>A test is a {@link Transition}: one system call (a {@link Move}), made in one state of memory. Its circumstances
- * are:
- *
- * <ul>
- *   <li>the type of the call, its arguments, and the type of the call before it;
- *   <li>the <em>values</em> that describe the memory at the start of the test, such as {@code folio=pmd};
- *   <li>the <em>context</em>: a hash of all instructions that the call ran in the changed functions, including the
- *       unchanged instructions.
- * </ul>
+ * The circumstances under which transitions have taken one path through the patch. A context is a hash of all
+ * instructions that the call ran in the changed functions.
  */
 final class PathHistory {
-    /** The contexts and values that a set of transitions has had. */
     private static final class Seen {
         final Set<Integer> contexts = new HashSet<>();
         final Set<Dimension.Value> values = new HashSet<>();
@@ -39,10 +28,8 @@ final class PathHistory {
 
     private final Set<CallType> previousCalls = new HashSet<>();
 
-    /** The {@link Transition#complexity} of the simplest state of memory in which this path has been taken. */
     private int leastComplexity = Integer.MAX_VALUE;
 
-    /** Records a transition, and returns all that is new about it. */
     Set<Novelty> add(Transition transition) {
         Move move = transition.move();
         int context = transition.reach().context();
@@ -62,8 +49,7 @@ final class PathHistory {
             found.add(Novelty.NEW_CONTEXT);
         }
 
-        // A call with an injected failure is recorded without arguments. One argument says which allocation fails, and
-        // each value of it would otherwise count as new.
+        // Without its arguments, since each value of fail-nth would otherwise count as new.
         Call recordedCall = move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero();
         boolean newArguments = arguments.add(recordedCall);
         boolean newPreviousCall = previousCalls.add(transition.from().lastMove().type());

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
@@ -8,14 +7,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The moments at which it is worth preempting one system call, in order to test a race with another call. Each moment
- * is given as a <em>delay</em> ({@link Arg#DELAY}): the number of instructions from the start of the call until an
- * interrupt is requested. The promising moments are when the call accesses shared kernel memory or drops a lock.
+ * The delays, in instructions from the start of a call, at which it is worth preempting it.
  *
- * @param accesses for each delay, the instructions that access shared kernel memory at that moment. On one CPU, all
- *     accesses of an atomic section have the same delay
- * @param unlocks the delays at which the call drops a lock or runs code that the patch changes. Empty if the guest has
- *     one CPU and {@code complete} is true, since the accesses then suffice
+ * @param accesses the instructions that access shared memory, by delay. On one CPU, an atomic section has one delay
+ * @param unlocks where the call drops a lock or runs changed code. Empty on one CPU if {@code complete}, since the
+ *     accesses then suffice
  * @param end a delay by which the call has returned
  * @param complete whether {@code accesses} has all accesses of the call
  */
@@ -30,7 +26,6 @@ public record PreemptionPoints(
                 .sorted();
     }
 
-    /** Up to {@code limit} delays that are spread evenly over the call, without the {@link #likelyDelays}. */
     public IntStream otherDelays(int limit) {
         int count = Math.min(limit, end);
         int[] likely = likelyDelays().toArray();

@@ -6,12 +6,9 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import java.util.List;
 
 /**
- * The timing of a call that runs without a race. The sources of races and of SIGKILLs use it to choose when to
- * interrupt the call. All times are in instructions from the start of the call.
+ * The timing of a call that runs without a race, in instructions from its start.
  *
- * @param points the moments at which it drops a lock or runs changed code; with two CPUs, see {@link Trace.Point}
- * @param length the duration of the call
- * @param footprint the call's accesses to shared kernel memory; empty unless the VM records them
+ * @param footprint empty unless the VM records it
  */
 public record Profile(List<Trace.Point> points, int length, Footprint footprint) {
     /** A race window mostly opens within this many instructions of the code that has the bug. */
@@ -24,10 +21,7 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
         return points.stream().anyMatch(Trace.Point::inPatch);
     }
 
-    /**
-     * Draws a moment just before some changed code, or before the lock that it holds, so that it finds what another
-     * thread has done.
-     */
+    /** Draws a moment just before changed code or its lock, so that the code finds what another thread has done. */
     public int drawBeforePatch(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (changed.isEmpty()) {
@@ -38,10 +32,7 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
         return changedCodeTime - dice.below(maxLead);
     }
 
-    /**
-     * Draws a moment for an interrupt. Each is possible, but those near changed code and after an unlock are more
-     * likely.
-     */
+    /** Each moment is possible, but those near changed code and after an unlock are more likely. */
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {

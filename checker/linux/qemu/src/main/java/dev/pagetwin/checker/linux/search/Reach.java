@@ -8,16 +8,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Which part of the patch a call or a race has run. The {@link Corpus} uses it to tell new behaviour from known.
- *
- * <p>A <em>site</em> is a number that stands for one detail of the run: the start or the end of a stretch of changed
- * instructions that ran, or the outcome of a changed branch. The <em>base</em> is the kernel without the patch.
+ * Which part of the patch a call or a race has run. A site is the start or end of a stretch of changed instructions
+ * that ran, or the outcome of a changed branch.
  *
  * @param path a hash of the sites; 0 if there is none
  * @param context a hash of the instructions of the changed functions that ran; 0 if none did
  * @param sites the sites of the patched kernel, followed by those of the base, which are negative
- * @param differs whether a comparison of the pages has found another result or other page states on the base. A full
- *     comparison leaves this false, and fills {@link Transition#differences}
+ * @param differs whether the pages or result differ on the base. A full comparison leaves this false, and fills
+ *     {@link Transition#differences}
  */
 public record Reach(int path, int context, List<Integer> sites, boolean differs) {
     public static final Reach NONE = new Reach(0, 0, List.of(), /* differs= */ false);
@@ -31,19 +29,17 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
         return new Reach(hash(sites), executed.within(patch.functions()).pathHash(), sites, /* differs= */ false);
     }
 
-    /** Whether a changed instruction ran. */
     boolean ranChangedCode() {
         return path != NONE.path;
     }
 
-    /** Whether any instruction of a changed function ran. */
     boolean enteredChangedFunction() {
         return context != NONE.context;
     }
 
     /**
-     * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to
-     * tell apart the cases that it now treats alike, but the base has.
+     * Adds the base's path as negative sites. A patch that deletes a condition has no branch to tell apart the cases
+     * that it treats alike, but the base has.
      */
     public Reach withBase(Code old, List<Trace.Branch> branches, boolean baseDiffers) {
         List<Integer> ofBoth = new ArrayList<>(sites);

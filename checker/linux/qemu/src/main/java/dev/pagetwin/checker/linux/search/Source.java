@@ -3,31 +3,24 @@ package dev.pagetwin.checker.linux.search;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A generator of jobs for the {@link Scheduler}. A source only plans: it neither judges failures nor reports them. Its
- * jobs must depend only on its random seed and on earlier results, so that a search can be repeated exactly.
- */
+/** Plans jobs. They must depend only on its seed and on earlier results, so that a search can be repeated. */
 public interface Source {
-    /** Returns the next job, or null if there is none until more is known. Earlier jobs may still be running. */
+    /** Returns null if there is no job until more is known. Earlier jobs may still be running. */
     @Nullable
     Job next();
 
     /**
-     * Takes the result of a job of this source. If the source {@link #steersSearch}, the {@link Corpus} has the result
-     * already. Results come in the order of the jobs.
+     * Results come in the order of the jobs. If the source {@link #steersSearch}, the {@link Corpus} has the result
+     * already.
      */
     default void learn(Job job, JobResult result) {}
 
-    /**
-     * Whether the other sources may learn from this one's jobs. If not, these jobs run on top of the budget, the
-     * share's weight is a percentage of the search's steps, and the search takes the path that it would take without
-     * them.
-     */
+    /** If false, the jobs run on top of the budget, and do not change the path of the search. */
     default boolean steersSearch() {
         return true;
     }
 
-    /** Estimates how many tests this source knows of, run or not. Returns 0 if there is no bound. */
+    /** Estimates how many tests this source knows of, run or not; 0 if there is no bound. */
     default long possibleTests() {
         return 0;
     }

@@ -4,11 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Counts the work of one test generator, a {@link Source}. The {@link Scheduler} uses the count to decide which source
- * may submit the next <em>job</em>, a batch of tests. Each source has a weight, which sets its share of the work. Work
- * is counted in <em>steps</em>, each about the cost of one system call.
- */
+/** Counts the work of one {@link Source}. */
 final class SourceAccount {
     private static final int PERCENT = 100;
 
@@ -25,12 +21,10 @@ final class SourceAccount {
         return share.source();
     }
 
-    /** The kind of test under which the report lists this source's work. */
     Strategy strategy() {
         return share.strategy();
     }
 
-    /** Whether the source's results influence which tests the other sources generate. */
     boolean steersSearch() {
         return share.source().steersSearch();
     }
@@ -50,22 +44,18 @@ final class SourceAccount {
     }
 
     /**
-     * The steps that the source will have spent per unit of weight if it gets one more job. The cost of the running
-     * jobs and of that further job is not yet known, so each is counted as {@link SearchBudget#STEPS_PER_JOB}.
+     * Includes the running jobs and one more, each as {@link SearchBudget#STEPS_PER_JOB}, since their cost is not
+     * known.
      */
     double stepsPerWeight() {
         return (spentSteps + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
     }
 
-    /**
-     * Whether the source has stayed within its share of {@code steps}, with the weight read as a percentage. A weight
-     * of 10 allows a tenth of them. This limit is for the sources that do not steer the search.
-     */
+    /** For a side source, whose weight is a percentage. */
     boolean isWithinPercentageOf(long steps) {
         return spentSteps * PERCENT <= steps * share.weight();
     }
 
-    /** Sums the statistics of the accounts that belong to a strategy, and returns them as a row of the report. */
     static Scheduler.StrategyTotals summarize(Strategy strategy, List<SourceAccount> accounts) {
         long testsRun = 0;
         long possibleTests = 0;
@@ -79,7 +69,7 @@ final class SourceAccount {
                 leftOut.putAll(account.source().testsLeftOut());
             }
         }
-        // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.
+        // 0 means that the number of possible tests is unknown.
         long possibleOrUnknown = possibleTests == 0 ? 0 : Math.max(testsRun, possibleTests);
         return new Scheduler.StrategyTotals(strategy, testsRun, possibleOrUnknown, steps, leftOut);
     }

@@ -13,13 +13,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Counts what the tests of a real kernel have done, so that the report of a PASS can say what was tested.
- *
- * <p>A {@link Counter} is a single number. A {@link CounterGroup} has one number for each of its named
- * <em>members</em>: the group {@code CALL}, for example, has the member {@code "mmap"}. Numbers that are 0 are not
- * stored.
- */
+/** Counts what the tests have done, so that a PASS can say what was tested. Numbers that are 0 are not stored. */
 public final class Statistics {
     private final SortedMap<Counter, Long> counters = new TreeMap<>();
     private final SortedMap<CounterGroup, SortedMap<String, Long>> groups = new TreeMap<>();
@@ -32,18 +26,15 @@ public final class Statistics {
         return group(group).getOrDefault(member, 0L);
     }
 
-    /** Returns a copy of a group's counters, by member. */
     public SortedMap<String, Long> group(CounterGroup group) {
         SortedMap<String, Long> members = groups.get(group);
         return members == null ? new TreeMap<>() : new TreeMap<>(members);
     }
 
-    /** The sum over all members of a group. */
     public long sum(CounterGroup group) {
         return group(group).values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Returns every counter by its name in a report. */
     public SortedMap<String, Long> byLabel() {
         SortedMap<String, Long> labelled = new TreeMap<>();
         counters.forEach((counter, count) -> labelled.put(counter.label(), count));
@@ -69,17 +60,12 @@ public final class Statistics {
         other.groups.forEach((group, members) -> members.forEach((member, count) -> add(group, member, count)));
     }
 
-    /**
-     * Counts the checks of invariants, TLB rules and tag rules that were made during one run of a test program. Also
-     * counts the calls that were not plain system calls; see {@link #addDetours}.
-     */
     public void addChecks(Outcome outcome) {
         addInvariantChecks(outcome);
         addMmuChecks(outcome);
         addDetours(outcome.program().calls(), outcome.trace());
     }
 
-    /** The invariants are checked on a copy of the kernel's data structures, which is taken after each call. */
     private void addInvariantChecks(Outcome outcome) {
         outcome.monitoring()
                 .invariants()
@@ -91,11 +77,9 @@ public final class Statistics {
         add(Counter.BUSY_STATES, copiesSkippedWhileKernelWasBusy);
     }
 
-    /** Counts how often each TLB or tag rule was checked, and how often each permitted exception was used. */
     private void addMmuChecks(Outcome outcome) {
         MmuTrace mmu = outcome.trace().mmu();
         if (!mmu.events().isEmpty()) {
-            // Count the run under the break-before-make level that its CPU reports.
             add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);
         }
         MmuChecks checks = outcome.monitoring().rules();
@@ -107,9 +91,8 @@ public final class Statistics {
         }
     }
 
-    /** Counts the <em>detours</em>: calls of the program that the guest did not carry out as one plain system call. */
     private void addDetours(List<Call> calls, Trace trace) {
-        // Calls are numbered from 1. Number 0 is the program's setup, which is not counted.
+        // Call 0 is the setup, which is not counted.
         for (int number = Math.max(1, trace.firstCall()); number <= calls.size(); number++) {
             Trace.Completion completion = trace.completion(number);
             String note = completion == null
@@ -121,11 +104,6 @@ public final class Statistics {
         }
     }
 
-    /**
-     * Counts a randomly generated program, and those of its calls whose results were checked against the specification.
-     * The successful ones among these calls are also counted by type. If the program ended early, the reason is
-     * counted.
-     */
     public void addRandomProgram(Outcome outcome) {
         add(Counter.RANDOM_PROGRAMS, 1);
         add(Counter.CALLS, outcome.judgedCalls());
@@ -142,7 +120,6 @@ public final class Statistics {
         }
     }
 
-    /** Counts one check for leaks of kernel memory, and the vmstat events that its programs have caused. */
     void addLeakCheck(Usage increaseDuringCheck) {
         add(Counter.LEAK_CHECKS, 1);
         increaseDuringCheck.vmstat().forEach((event, count) -> add(CounterGroup.VMSTAT, event, count));

@@ -2,9 +2,7 @@ package dev.pagetwin.checker.linux.search;
 
 import java.util.Locale;
 
-/**
- * A kind of test, as {@code --strategy} and the report name it. Each strategy consists of one or more {@link Source}s.
- */
+/** A kind of test, as {@code --strategy} and the report name it. Each consists of one or more {@link Source}s. */
 public enum Strategy {
     DIRECTED("transition", Counter.TRANSITIONS),
     REPLAY("counterexample", Counter.REPLAYED),
@@ -21,17 +19,14 @@ public enum Strategy {
         this.tests = tests;
     }
 
-    /** The singular noun for one test of this strategy. */
     public String unit() {
         return unit;
     }
 
-    /** The counter of this strategy's tests. */
     public Counter tests() {
         return tests;
     }
 
-    /** The name that {@code --strategy} takes. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -12,29 +12,19 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Stores the tests of a kernel search for the report, and marks those that could disclose a security bug. A test is a
- * {@link Transition}: one system call (a {@link Move}), made in one state of memory. A {@link State} is described by
- * the list of calls that lead to it.
- *
- * <p>A possible security bug is a <em>private failure</em>, with the result {@link Result#FAILED_PRIVATELY}. No report
- * may name the calls that lead to it.
+ * Stores transitions for the report. No report may name the calls that lead to a private failure, which is a possible
+ * security bug.
  */
 final class TransitionLog {
-    /**
-     * Once this many transitions are kept, a further one is kept only if it fails or differs from the unpatched kernel.
-     */
+    /** Beyond this, a transition is kept only if it fails or differs from the base. */
     private static final int MAX_KEPT_TRANSITIONS = 300_000;
 
     /** The key is the state before the call, with the call appended to its list of calls. */
     private final Map<State, Transition> transitions = new LinkedHashMap<>();
 
-    /** The states after the transitions that have failed privately. */
     private final Set<State> failedPrivately = new HashSet<>();
 
-    /**
-     * Stores a transition. If the same call was made in the same state before, the transition with the more significant
-     * result is kept. {@link Result} is ordered by significance, so a failure replaces a pass.
-     */
+    /** If a transition is tested twice, the more significant {@link Result} is kept. */
     void add(Transition transition) {
         if (transition.result() == Result.FAILED_PRIVATELY) {
             failedPrivately.add(transition.after());
@@ -48,15 +38,11 @@ final class TransitionLog {
         return later.result().compareTo(earlier.result()) > 0 ? later : earlier;
     }
 
-    /** Whether a test of this call in this state has been kept. */
     boolean contains(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
 
-    /**
-     * All kept transitions, with the shortest program first. If an earlier call of a transition's program has had a
-     * private failure, the transition is marked as a private failure too.
-     */
+    /** The shortest program first. A transition that follows a private failure is marked as one too. */
     List<Transition> transitions() {
         return transitions.values().stream()
                 .map(transition ->
@@ -66,19 +52,13 @@ final class TransitionLog {
                 .toList();
     }
 
-    /**
-     * Counts the transitions that differ from the unpatched kernel, but must not be shown because of a private failure.
-     */
     long countPrivateDifferences() {
         return transitions.values().stream()
                 .filter(transition -> !transition.differences().isEmpty() && isPrivate(transition.after()))
                 .count();
     }
 
-    /**
-     * Whether a state must not be named in a report, because a private failure has occurred on the way to it. For a
-     * state with the calls A and B, this checks the state before A, the state after A, and the state after B.
-     */
+    /** Whether a private failure has occurred on the way to a state. */
     boolean isPrivate(State state) {
         return IntStream.rangeClosed(0, state.moveCount())
                 .mapToObj(state::afterFirstMoves)

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.NonNull;
 public final class TryCounts<T extends @NonNull Object> {
     private final Map<T, Integer> tries = new HashMap<>();
 
-    /** Returns up to {@code count} of the least tried choices, and counts a try for each. Earlier choices win ties. */
+    /** Earlier choices win ties. */
     public List<T> takeLeastTried(List<T> choices, int count) {
         List<T> chosen = choices.stream()
                 .sorted(Comparator.comparingInt(choice -> tries.getOrDefault(choice, 0)))

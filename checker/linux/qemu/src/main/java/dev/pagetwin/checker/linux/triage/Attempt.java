@@ -3,18 +3,12 @@ package dev.pagetwin.checker.linux.triage;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
 
-/**
- * One entry in the log of a failure's triage, which reports print. Triage decides whether a patch is to blame for a
- * failure. An entry says what was tried, and with what result.
- *
- * <p>A failure is caused by one or more test programs, each a list of calls (system calls and memory accesses). The
- * <i>base</i> is the kernel without the patch.
- */
+/** One entry in the log of a failure's triage: what was tried, and with what result. */
 public sealed interface Attempt {
     /** The programs ran again on a freshly booted kernel. */
     record Repeat(boolean failsAgain) implements Attempt {}
 
-    /** The programs were shrunk. Each number is the total of the calls in all programs. */
+    /** Each number is the total of the calls in all programs. */
     record Shrink(int callsBefore, int callsAfter) implements Attempt {
         static Shrink of(Finding before, Finding after) {
             return new Shrink(calls(before), calls(after));
@@ -27,16 +21,8 @@ public sealed interface Attempt {
         }
     }
 
-    /**
-     * Triage has tried to get the failure on the base.
-     *
-     * @param variants how many modified copies of the programs ran; 0 if the programs ran unchanged
-     */
+    /** {@code variants} is 0 if the programs ran unchanged. */
     record OnBase(Question question, int variants, Answer answer) implements Attempt {
-        /**
-         * Makes an entry from the result of running variants. The decision's cause is BASE if one of them has failed
-         * there.
-         */
         static OnBase of(Question question, Noise.Decision<?> decision) {
             Answer answer = switch (decision.cause()) {
                 case BASE -> Answer.FAILS;
@@ -47,18 +33,12 @@ public sealed interface Attempt {
         }
     }
 
-    /**
-     * The ways to look for a failure on the base. {@link Judge} tries the first two, and {@link BaseInquiry} the
-     * others. {@link Regressions} tries only {@code OTHER_FRAMES}.
-     */
+    /** The ways to look for a failure on the base. */
     enum Question {
-        /** Does the base fail on the unchanged programs? */
         SAME_PROGRAM,
-        /** Does it fail on the shrunk programs? */
         SHRUNK_PROGRAM,
         /** Does it fail in the full leak check, which repeats the programs more often? */
         MORE_REPETITIONS,
-        /** Does it fail on the programs in any other way? */
         OTHER_FAILURE,
         /** Does it leak as much from another slab cache? */
         OTHER_SLAB_CACHE,
@@ -72,18 +52,13 @@ public sealed interface Attempt {
         OTHER_SETTINGS,
         /** Does it fail in the calls after the call at which the patched kernel has failed? */
         LATER_CALLS,
-        /**
-         * Does it fail on {@link NearbyPrograms}, which have one call added, dropped, moved or given half of its range?
-         */
         NEARBY_PROGRAMS,
         /** Does it fail on those nearby programs if their timing is shifted slightly? */
         NEARBY_TIMING
     }
 
-    /** The result of looking for a failure on the base. */
     enum Answer {
         FAILS,
-        /** The base has not shown the failure. */
         NOT_SHOWN,
         /** The base does not support a call of the programs, so its failure on them means nothing. */
         LACKS_A_CALL,

@@ -5,13 +5,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * The failures that the base, the kernel without the patch, has shown. One search hands them to the next, which could
- * otherwise blame the patch for one of them.
- *
- * @param confirmed the bugs that a judge has seen on the base
- * @param examples programs with which the base has failed
- */
+/** The failures that the base has shown. One search hands them to the next, which could otherwise blame the patch. */
 public record BaseFailures(List<Signature> confirmed, List<Finding> examples) {
     public static final BaseFailures NONE = new BaseFailures(List.of(), List.of());
 

@@ -18,30 +18,19 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a patch is to blame for a failure, as the last stage of a {@link Judge}'s work. At this stage, the
- * failure repeats on the patched kernel. The same test programs do not show it on the <i>base</i>, the kernel without
- * the patch.
- *
- * <p>The base may have the bug all the same, since even a harmless patch shifts timing, page frames and allocations. So
- * {@link #judge} asks a series of questions about the base. The result is {@link Known} if the base has the bug,
- * {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
- *
- * <p>Two checks matter here. The <i>leak check</i> repeats a program many times, and reads the kernel's counters in
- * between, so more <i>leak readings</i> mean more repetitions. Another check watches the rules for page tables and
- * TLBs. A <i>breach</i> of those rules is treated like a crash.
+ * The last stage of a {@link Judge}: a failure repeats on the patched kernel, and its programs do not show it on the
+ * base. The base may have the bug all the same, since even a harmless patch shifts timing, page frames and allocations.
+ * A <i>breach</i> of the rules for page tables and TLBs is treated like a crash.
  */
 final class BaseInquiry {
-    /** The patched kernel's failure, with the programs that cause it and the two kernels. */
     private final DisputedFailure disputed;
 
     private final Runner base;
     private final BaseKnowledge baseKnowledge;
-    /** Runs the variants of the programs, and keeps the report's log of all questions and answers. */
     private final BaseSweeps sweeps;
-    /** Asks the questions that need slightly changed copies of the programs. */
     private final VariantInquiry variants;
 
-    /** The disputed failure with its whole program. Most questions leave out the calls after the failure. */
+    /** With its whole program. Most questions leave out the calls after the failure. */
     private final Finding finding;
 
     BaseInquiry(DisputedFailure disputed, Stop stop) {
@@ -53,10 +42,7 @@ final class BaseInquiry {
         this.finding = disputed.finding();
     }
 
-    /**
-     * Asks the questions in order, the cheap ones first. Each returns a judgement if it settles the matter, and is
-     * empty otherwise. The last question, {@link NearbyInquiry}, tries programs that differ by one edit.
-     */
+    /** The cheap questions come first. Each returns a judgement if it settles the matter. */
     TriageResult judge() {
         Judgement judgement = tryMoreRepetitions()
                 .or(this::lookForOtherFailure)
@@ -69,15 +55,13 @@ final class BaseInquiry {
         return new TriageResult(judgement, sweeps.attempts());
     }
 
-    /** Whether {@link #judge} has seen a possible security bug of the base while it tried other timings. */
     boolean sawSecurityBugOfBase() {
         return variants.sawSecurityBugOfBase();
     }
 
     /**
-     * Runs the full leak check on the base, if the patched kernel has crashed during its leak check and the base is
-     * known to have such a crash. The base may simply need more repetitions to crash. If the base leaks instead, the
-     * kernels cannot be compared.
+     * If the patched kernel has crashed in its leak check, the base may simply need more repetitions to crash. If the
+     * base leaks instead, the kernels cannot be compared.
      */
     private Optional<Judgement> tryMoreRepetitions() {
         if (!baseKnowledge.hasBugCovering(finding) || !crashesOnlyInLeakCheck()) {
@@ -101,16 +85,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Looks whether the base fails on the same programs in another way. Each failure has a source, the check that has
-     * noticed it, such as the check of observed values or of page tables. If the base fails, other than by a leak:
-     *
-     * <ul>
-     *   <li>The patch is blamed if the base does not support one of the calls.
-     *   <li>Otherwise the patch is excused if the base crashes, or if the base's failure accounts for the patched
-     *       kernel's: it has the same source, comes no later, and is no milder.
-     *   <li>Otherwise, if the sources differ, the kernels cannot be compared, and the failure is unconfirmed.
-     *   <li>Otherwise the inquiry goes on.
-     * </ul>
+     * The patch is excused if the base crashes on the same programs, or has a failure that accounts for this one. If it
+     * fails in another check, the kernels cannot be compared.
      */
     private Optional<Judgement> lookForOtherFailure() {
         Failure onBase = baseFailureExceptLeak(disputed.trimmed());
@@ -152,10 +128,7 @@ final class BaseInquiry {
         return Optional.empty();
     }
 
-    /**
-     * Runs the whole program on the base, including the calls after the failure, which the other questions leave out. A
-     * known bug may show on the base only in those later calls.
-     */
+    /** A known bug may show on the base only in the calls after the failure. */
     private Optional<Judgement> tryLaterCalls() {
         boolean hasLaterCalls = !disputed.trimmed().equals(finding);
         if (!baseKnowledge.hasBugCovering(finding) || !hasLaterCalls) {
@@ -166,16 +139,11 @@ final class BaseInquiry {
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
-    /**
-     * Runs programs on the base, and returns their first failure. Returns null if they pass, or if that failure is a
-     * leak.
-     */
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
         Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
     }
 
-    /** Runs the programs without the calls after the failure, and then the full leak check. */
     private Outcome runUpToFailure(Runner kernel) {
         return disputed.trimmed().runOn(kernel, Runner.LEAK_READINGS);
     }

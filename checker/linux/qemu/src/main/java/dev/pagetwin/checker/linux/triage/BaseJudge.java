@@ -19,15 +19,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Looks for a patched kernel's failure on the <i>base</i>, the kernel without the patch, for a {@link Judge}. The
- * input is a {@link Finding}: the failure, with the test programs that cause it. The judgement is {@link Known} if the
- * base has the bug too.
- *
- * <p>This class shrinks the programs and tries the quick ways to settle the matter. A failure that remains in doubt
- * gets a slow {@link BaseInquiry} of its own. The parameter {@code log} collects what was tried, for the report.
+ * Looks for a failure on the base, for a {@link Judge}: shrinks the programs, and tries the quick ways to settle the
+ * matter. A failure that remains in doubt gets a slow {@link BaseInquiry}.
  */
 final class BaseJudge {
-    /** The number of variants that is logged for a run of the programs as they are. */
     private static final int NO_VARIANTS = 0;
 
     private final Runner patched;
@@ -35,17 +30,16 @@ final class BaseJudge {
 
     private final Capabilities patchedFeatures;
 
-    /** The instructions of the patched kernel that come from the patch; empty if they are not known. */
+    /** Empty if the patch's instructions are not known. */
     private final BitSet changedCode;
 
     private final BaseKnowledge baseBugs;
     private final ReportingShrinker shrinker;
     private final TriageProgress progress;
     private final Stop stop;
-    /** Knows which programs may show a security bug of the base, and so must stay private. */
     private final BaseHarmCheck harmCheck;
 
-    /** Caches the result of each {@link BaseInquiry}, since many failures shrink to the same program. */
+    /** Cached, since many failures shrink to the same program. */
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
     BaseJudge(
@@ -75,18 +69,12 @@ final class BaseJudge {
         return harmCheck;
     }
 
-    /** Whether the base has the same failure. Logs the result as the answer to {@code question}. */
     boolean failsAlikeAndLog(Finding finding, Question question, List<Attempt> log) {
         boolean fails = finding.failsAlikeOn(base);
         log.add(new Attempt.OnBase(question, NO_VARIANTS, fails ? Answer.FAILS : Answer.NOT_SHOWN));
         return fails;
     }
 
-    /**
-     * Shrinks the programs of a failure, and then judges them with {@link #inquire}.
-     *
-     * @param repeated a failure that has repeated on the patched kernel, and whose programs do not show it on the base
-     */
     Judgement shrinkAndInquire(Finding repeated, List<Attempt> log) {
         Finding shrunk = shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, log);
         if (!failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
@@ -109,10 +97,7 @@ final class BaseJudge {
         return shrinker.shrink(finding, isAcceptable, ReportingShrinker.NEVER_GIVE_UP_EARLY, log);
     }
 
-    /**
-     * Judges a failure with a {@link BaseInquiry}, which runs variants of the programs on the base. The inquiry is
-     * skipped if the base is known to have such a bug, and neither the programs nor the boot run a changed line.
-     */
+    /** Skips the {@link BaseInquiry} if the base is known to have such a bug, and no changed line runs. */
     Judgement inquire(Finding finding, List<Attempt> log) {
         progress.showTryingBase();
         if (stop.shouldStop()) {
@@ -127,10 +112,6 @@ final class BaseJudge {
         return result.judgement();
     }
 
-    /**
-     * Runs a {@link BaseInquiry}. Among other things, it varies the timing of races. If that reveals a possible
-     * security bug of the base, the {@link #harmCheck} is told.
-     */
     private TriageResult runInquiry(Finding finding) {
         DisputedFailure disputed = DisputedFailure.of(patched, base, patchedFeatures, baseBugs, finding);
         BaseInquiry inquiry = new BaseInquiry(disputed, stop);
@@ -155,8 +136,7 @@ final class BaseJudge {
     }
 
     /**
-     * Whether the programs or the boot execute any of these instructions. If the kernel has crashed while the leak
-     * check read a file such as {@code /proc/slabinfo}, the instructions that read the file count too.
+     * If the kernel has crashed while the leak check read a file such as {@code /proc/slabinfo}, that read counts too.
      */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
         if (runner.coverageOf(finding.programs()).intersects(code)) {
@@ -167,7 +147,6 @@ final class BaseJudge {
                 && new FindingCoverage(finding).ofLastProgram(runner).intersects(code);
     }
 
-    /** Records that the base has a failure, and returns the judgement that says so. */
     Known excuseAsSameOnBase(Finding finding) {
         rememberBugOfBase(Signature.of(finding.failure()), finding);
         return new Known(finding, Rule.SAME_ON_BASE);

@@ -13,16 +13,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs sweeps for a {@link BaseInquiry}, which looks for a failure of the patched kernel on the <i>base</i>, the kernel
- * without the patch. A <i>sweep</i> runs variants of the failing test programs on the base, until one of them shows the
- * bug. Each variant is a {@link Finding}, and a {@link Question} says what is varied, such as the timing. This class
- * also keeps the log of the questions and their answers.
- *
- * <p>A <i>budget</i> limits the work of a sweep. Its unit is that of {@link Runner#cost()}, the work done so far: an
- * average call of a test program costs 1.
+ * Runs <i>sweeps</i>: variants of the failing programs on the base, until one shows the bug. Budgets are in the unit of
+ * {@link Runner#cost()}, in which an average call costs 1.
  */
 final class BaseSweeps {
-    /** The budget for a sweep that must run to its end. Only programs with very slow calls use it up. */
+    /** For a sweep that must run to its end. Only programs with very slow calls use it up. */
     static final int EXHAUSTIVE_BUDGET = 500_000;
 
     static final int UNLIMITED_BUDGET = Integer.MAX_VALUE;
@@ -36,7 +31,7 @@ final class BaseSweeps {
         this.stop = stop;
     }
 
-    /** Returns the first variant that shows the bug. Returns null if none does before the budget is spent. */
+    /** Returns the first variant that shows the bug, or null. */
     @Nullable
     Finding findFirstEnforcingBudget(
             Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
@@ -45,16 +40,11 @@ final class BaseSweeps {
     }
 
     /**
-     * Returns the first variant that shows the bug, or null. Unlike {@link #findFirstEnforcingBudget}, this method does
-     * not enforce the budget. It runs until the stream ends or the user interrupts.
-     *
-     * @param budget the budget that the stream itself enforces, by ending early. If the sweep spends it and finds
-     *     nothing, the sweep is logged as unfinished.
+     * The stream itself must enforce {@code budget}. A sweep that spends it and finds nothing is logged as unfinished.
      */
     @Nullable
     Finding findFirst(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
-        // Noise.decide tests the variants in order, until one shows the bug. That variant is the decision's witness.
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(showsBug.test(variant)), stop);
         // The decision is "real" if the stream has ended without a witness, so that the kernels really differ.
@@ -69,18 +59,15 @@ final class BaseSweeps {
         return decision.witness();
     }
 
-    /** Logs a question that was answered without a sweep. */
     void logWithoutVariants(Question question, Answer answer) {
         attempts.add(new Attempt.OnBase(question, /* variants= */ 0, answer));
     }
 
-    /** Whether a budget or an interrupt has ended a sweep for this question. */
     boolean wasCutShort(Question question) {
         return attempts.stream()
                 .anyMatch(attempt -> attempt.question() == question && attempt.answer() == Answer.UNFINISHED);
     }
 
-    /** The questions so far, with their answers. */
     List<Attempt> attempts() {
         return List.<Attempt>copyOf(attempts);
     }

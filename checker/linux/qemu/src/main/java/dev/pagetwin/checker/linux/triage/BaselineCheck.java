@@ -13,31 +13,21 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Checks the lines of a <i>baseline</i>, the file of known bugs, for misspellings. Each line is a {@link Signature},
- * such as {@code lost data with fork, zswap}. Before "with" comes the <i>title</i> of a failure. After it come the
- * <i>prerequisites</i>, the unusual calls and settings that a test program needs to cause the failure. Without this
- * check, a line such as {@code lost data with frok} would silently match no failure.
- */
+/** Checks the lines of a baseline for misspellings: {@code lost data with frok} would silently match no failure. */
 public final class BaselineCheck {
-    /**
-     * The titles whose prerequisites are checked. The title of a crash or of a user's test is not among them. It is
-     * free text, in which "with" is an ordinary word.
-     */
+    /** Not the title of a crash or of a user's test, which is free text in which "with" is an ordinary word. */
     private static final String TITLE = "(?:lost|wrong|leaked) [^:]+?" // "lost data"
             + "|process died"
             + "|(?:\\w+ )?page not \\w+" // "mapped page not reclaimed"
             + "|(?:[A-Z][a-z0-9]+){2,}"; // the name of an invariant, in CamelCase
 
-    /** Matches a line that has prerequisites, which are group 1. */
     private static final Pattern WITH_PREREQUISITES = Pattern.compile("(?:" + TITLE + ") with (.+)");
 
     private BaselineCheck() {}
 
     /**
-     * Checks one line of a baseline.
+     * Returns the line without the task and CPU of a crash's title, since they vary between runs.
      *
-     * @return the line, without the task and CPU that the title of a crash may name, since they vary between runs
      * @throws IllegalArgumentException if the line has a prerequisite that no program can have
      */
     public static String check(String line) {
@@ -61,10 +51,7 @@ public final class BaselineCheck {
         }
     }
 
-    /**
-     * Returns all valid prerequisites. They are collected from sample calls of every type. Each argument is tried with
-     * its largest value, and with each of its named values.
-     */
+    /** Collected from sample calls of every type, with each argument's largest and named values. */
     private static List<String> knownPrerequisites() {
         Set<String> prerequisites = new TreeSet<>();
         for (CallType type : CallType.values()) {

@@ -12,42 +12,26 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the failures that a search for kernel bugs finds, and groups them into {@link Bug}s. Not thread-safe.
- *
- * <p>The {@link Judge} triages a failure: it shrinks the test program, and decides whether the bug is <i>new</i> (the
- * patch is to blame), <i>known</i> (the patch is excused) or unconfirmed. Failures are then grouped by
- * {@link Signature}, such as {@code lost data with fork}. Here "lost data" is the failure's <i>title</i>, and the rest
- * is what the shrunk program needs to cause it.
- *
- * <p>Triage is slow, and a broken kernel fails many programs in the same way. So {@link #add(Finding)} tries three
- * shortcuts first:
- *
- * <ol>
- *   <li>A suspected leak is normally dropped if the full leak check does not confirm it.
- *   <li>A failure is recorded as known if a cheap check shows that, for example because the unpatched kernel has it
- *       too.
- *   <li>A failure is normally just counted if enough failures with its title have been judged to be new.
- * </ol>
+ * Groups a search's failures into {@link Bug}s by {@link Signature}. Triage is slow, and a broken kernel fails many
+ * programs in the same way, so false leaks, plainly known failures and further examples of a new bug skip it. Not
+ * thread-safe.
  */
 public final class Bugs {
     /** Once this many failures with one title have been judged to be new, further ones are normally just counted. */
     private static final int ENOUGH_EXAMPLES = 1;
 
-    /** The same limit for failures in which a process has observed a wrong value, such as "lost data". */
     private static final int ENOUGH_EXAMPLES_OF_WRONG_VALUE = 2;
 
     private final Judge judge;
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** The signatures that have used up their one extra triage. See {@link #deservesExtraTriage}. */
     private final Set<Signature> retriedSignatures = new HashSet<>();
 
-    /** Is told before and after a failure is triaged. */
     public interface Listener {
         /**
-         * Saves a failure before its triage. Returns an action that discards the saved copy. That action is run if the
-         * failure turns out to be known, or to belong to an earlier bug.
+         * Saves a failure before its triage. The returned action discards the copy if it is known, or of an earlier
+         * bug.
          */
         default Runnable save(Finding finding) {
             return () -> {};
@@ -67,11 +51,8 @@ public final class Bugs {
     }
 
     /**
-     * Adds the failures of one run. Stops after a crash, or after the first failure that is not a known bug. One leak
-     * often raises several of the kernel's counters, each of which is a failure, so the later ones would add nothing.
-     *
-     * @param before the programs that ran before {@code program}, in the same boot
-     * @return the bug of the last failure that was added, or null if there is none
+     * Adds the failures of one run, and returns the last one's bug, or null. Stops after a crash or the first that is
+     * not known: one leak often raises several counters, and the later ones would add nothing.
      */
     public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
         Bug lastBug = null;
@@ -92,10 +73,7 @@ public final class Bugs {
         return lastBug;
     }
 
-    /**
-     * Adds a failure as the search has found it, and returns its bug. Returns null for a false alarm of the short leak
-     * check.
-     */
+    /** Returns null for a false alarm of the short leak check. */
     public @Nullable Bug add(Finding unshrunk) {
         if (judge.isFalseAlarmOfLeakCheck(unshrunk)) {
             return null;
@@ -134,12 +112,7 @@ public final class Bugs {
         return bug;
     }
 
-    /**
-     * Whether a failure is triaged after all, although there are enough examples with its title. That is so if it may
-     * be another bug, which counting it would hide. Each signature gets at most one such triage.
-     *
-     * @param sameTitle the new bugs with the failure's title
-     */
+    /** A failure that may be another bug is triaged despite enough examples, at most once for each signature. */
     private boolean deservesExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
         if (!countingCouldHideBug(unshrunk, sameTitle)) {
             return false;
@@ -149,23 +122,17 @@ public final class Bugs {
         return !fitsExistingBug && !retriedSignatures.contains(unshrunk.signature());
     }
 
-    /**
-     * Whether another bug could go unnoticed if its failure were merely counted under a bug with the same title. The
-     * main danger is the <i>baseline</i>, the file in which the user lists the bugs to tolerate. A failure that is
-     * counted under such a bug is tolerated with it.
-     */
+    /** The main danger is the baseline: a failure that is counted under a listed bug is tolerated with it. */
     private boolean countingCouldHideBug(Finding unshrunk, List<Bug> sameTitle) {
         // A mere difference from the unpatched kernel is likely to be listed in a baseline.
         boolean isDifferenceFromUnpatched = unshrunk.failure().source() == Failure.Source.BASE;
         if (isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()))) {
             return true;
         }
-        // A Promise is a rule of the kernel's ABI for MTE, with several test programs. They all fail with the same
-        // title, but each can show a separate bug.
+        // A Promise's programs all fail with the same title, but each can show a separate bug.
         return Promise.isTest(unshrunk.program());
     }
 
-    /** Counts a judged failure as a case of the first bug that it fits. If it fits no bug, adds a bug for it. */
     private Bug mergeOrAdd(Signature signature, TriageResult result) {
         Judgement judgement = result.judgement();
         for (Bug old : bugs) {

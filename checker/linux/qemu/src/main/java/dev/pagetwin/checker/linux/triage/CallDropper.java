@@ -18,15 +18,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Shortens a failing test program by dropping calls, for the {@link Shrinker}. A program is a list of calls, which are
- * system calls and memory accesses. A <i>step</i> is one call, or several calls that race and can only be dropped
- * together.
- *
- * <p>The {@code try} methods of the {@link ShrinkingCase} run a shorter program. If it still fails, they adopt it and
- * return true. So {@code current.program()} may change after each try.
+ * Shortens a failing program by dropping calls. A <i>step</i> is one call, or several that race and can only be dropped
+ * together. {@code current.program()} may change after each try.
  */
 final class CallDropper {
-    /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
     private static final int MANY_STEPS = 24;
 
     private final ShrinkingCase current;
@@ -35,10 +30,7 @@ final class CallDropper {
         this.current = current;
     }
 
-    /**
-     * Drops the calls that the {@link CallTable} marks as slow. This is done early: in each later run, a slow call
-     * would cost as much as many other calls.
-     */
+    /** Done early: in each later run, a slow call would cost as much as many other calls. */
     void dropSlowCalls() {
         List<Step> steps = new ArrayList<>(current.program().steps());
         steps.removeIf(CallDropper::hasSlowCall);
@@ -49,10 +41,7 @@ final class CallDropper {
         return step.calls().stream().anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.SLOW));
     }
 
-    /**
-     * Drops the calls that cannot have affected the failing pages. If a process has read a wrong value, the failing
-     * page is the page with that value. Otherwise the failing pages are all pages of the failing call.
-     */
+    /** Drops the calls that cannot have affected the page with the wrong value, or else the failing call's pages. */
     void dropCallsOnOtherPages() {
         if (!current.hasFailingCall()) {
             return;
@@ -66,14 +55,9 @@ final class CallDropper {
         current.tryProgram(callsOnFailingPages);
     }
 
-    /**
-     * Finds the call that causes a failure, if the failure itself names no call, as with a leak. A binary search finds
-     * the shortest prefix of the program that still fails. The last call of that prefix is the cause. Then the calls
-     * that cannot have affected the pages of that call are dropped.
-     */
+    /** For a failure that names no call, such as a leak: the last call of the shortest failing prefix is the cause. */
     void bisectForCausingCall() {
-        // This is the lower bound of the search. The upper bound is the length of the program itself, since a failing
-        // prefix is adopted as the new program.
+        // The upper bound is the program's length, since a failing prefix is adopted as the new program.
         int longestPassingPrefix = 0;
         while (!current.hasFailingCall() && current.program().steps().size() - longestPassingPrefix > 1) {
             int middle = (longestPassingPrefix + current.program().steps().size()) / 2;
@@ -88,11 +72,7 @@ final class CallDropper {
         }
     }
 
-    /**
-     * In a long program, tries to drop all calls of one type together, for each type in turn. The mmaps, the races and
-     * the last step stay. The types are taken from the end of {@link CallType}, so background work such as compaction
-     * is tried first, and plain loads and stores last.
-     */
+    /** Goes from the end of {@link CallType}, so background work is tried first, and plain loads and stores last. */
     void dropWholeCallTypes() {
         List<CallType> types = current.program().calls().stream()
                 .map(Call::type)
@@ -115,10 +95,8 @@ final class CallDropper {
     }
 
     /**
-     * Drops chunks of consecutive steps: halves of the program first, then quarters, and so on down to single steps.
-     *
-     * @param latest gives the program as it is now, which changes whenever a shorter program is adopted
-     * @param tryShorter runs a shorter program, adopts it if it fails, and returns whether it was adopted
+     * Drops halves, then quarters, down to single steps. {@code tryShorter} adopts a program that fails, which changes
+     * {@code latest}.
      */
     static void dropChunksOfSteps(Supplier<Program> latest, Predicate<Program> tryShorter) {
         for (int chunk = Math.max(1, latest.get().steps().size() / 2); chunk > 0; chunk /= 2) {
@@ -135,10 +113,7 @@ final class CallDropper {
         }
     }
 
-    /**
-     * Tries to drop each fork, and each call that moves pages, such as mremap. The later calls then use the parent, or
-     * the old address.
-     */
+    /** The later calls then use the parent, or the old address. */
     void dropMovesAndForks() {
         for (int i = 0; i < current.program().calls().size(); i++) {
             Call dropped = current.program().calls().get(i);
@@ -152,20 +127,14 @@ final class CallDropper {
         }
     }
 
-    /**
-     * Adapts a later call to the removal of a fork or a move. A call of the forked child is now made by the parent. A
-     * call on the moved pages now uses their old address.
-     */
     private static Call adaptToRemoval(Call call, Call dropped) {
         if (dropped.type() == CallType.FORK) {
-            // The argument MM is the process that makes a call.
             boolean isCallOfChild = call.mm() == dropped.get(Arg.CHILD);
             return isCallOfChild ? call.with(Arg.MM, dropped.mm()) : call;
         }
         if (!call.range().overlaps(dropped.destination())) {
             return call;
         }
-        // VA is the first page of a call, and TO is the page to which it moves.
         int distanceMoved = dropped.get(Arg.TO) - dropped.va();
         return call.with(Arg.VA, call.va() - distanceMoved);
     }

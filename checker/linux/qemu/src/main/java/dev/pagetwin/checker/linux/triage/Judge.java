@@ -21,37 +21,18 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a kernel patch is to blame for a failure. The input is a {@link Finding}: the failure, with the test
- * programs that cause it. The result is {@link New} (the patch is to blame), {@link Known} or {@link Unconfirmed}.
- *
- * <p>The judge compares the patched kernel with the <i>base</i>, the kernel without the patch:
- *
- * <ol>
- *   <li>Repeat the failure on the patched kernel. If it does not repeat, it is unconfirmed, unless it is a known bug.
- *   <li>Run the same programs on the base. If the base fails in the same way, the failure is known.
- *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
- *   <li>Run variants of the programs on the base, for example with another timing ({@link BaseInquiry}). If none shows
- *       the bug, the failure is normally new.
- *   <li>For a leak, rule out a <i>bounded cache</i>: a slab cache that grows throughout the full leak check, but
- *       stops growing later.
- * </ol>
- *
- * <p>If there is no base, the runs on it are replaced by a lookup of the shrunk failure in the <i>baseline</i>, a file
- * that lists known bugs. If there is a base, a failure that counts only if the base does better goes to
- * {@link Regressions} instead of these steps.
- *
- * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
+ * Decides whether a patch is to blame for a {@link Finding}. It repeats the failure, tries the base, shrinks and tries
+ * again, runs a {@link BaseInquiry}, and for a leak rules out a bounded cache. Without a base, it looks the failure up
+ * in the baseline. Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
 public final class Judge {
     private final Runner patched;
 
-    /** The features of the patched kernel. */
     private final Capabilities kernel;
 
-    /** Carries out steps 2 to 4, which need the base; null if there is no base. */
+    /** Null if there is no base. */
     private final @Nullable BaseJudge baseJudge;
 
-    /** The bugs that the baseline lists, and those that the base has shown. */
     private final BaseKnowledge baseBugs;
 
     private final BoundedCaches boundedCaches;
@@ -59,14 +40,8 @@ public final class Judge {
     private final Stop stop;
 
     /**
-     * Creates a judge.
-     *
-     * @param kernel the features of the patched kernel
-     * @param base the kernel without the patch, or null
-     * @param changedCode the kernel's instructions that come from the patch; empty if they are not known
-     * @param baseline the known bugs. If there is a base, a repeatable failure is not excused just because it is
-     *     listed here. The judge looks harder for it on the base, and excuses it without that search only if its
-     *     programs run no changed line.
+     * {@code changedCode} is empty if the patch's instructions are not known. With a base, the {@code baseline} does
+     * not excuse a repeatable failure that runs a changed line: the judge only looks harder for it on the base.
      */
     public Judge(
             Runner patched,
@@ -85,47 +60,34 @@ public final class Judge {
         this.stop = stop;
     }
 
-    /** Reports the judge's current activity to {@code progressListener}, for a progress line. */
     public void reportProgressTo(Consumer<String> progressListener) {
         progress.setListener(progressListener);
     }
 
-    /**
-     * Notes a failure that a search has seen on the base. If the patched kernel later fails in the same way, the
-     * judge tries more variants on the base.
-     */
+    /** If the patched kernel later fails in the same way, the judge tries more variants on the base. */
     public void noteFailureOnBase(Finding finding) {
         baseBugs.recordExampleProgram(finding);
     }
 
-    /** Returns the base's failures so far, which another judge can take in {@link #learnFromEarlierSearches}. */
     public BaseFailures baseFailures() {
         return baseBugs.failures();
     }
 
-    /** Notes what the base has shown in earlier searches. */
     public void learnFromEarlierSearches(BaseFailures earlier) {
         earlier.confirmed().forEach(baseBugs::recordBugOfBase);
         earlier.examples().forEach(baseBugs::recordExampleProgram);
     }
 
-    /** Whether the baseline lists a failure. */
     boolean isInBaseline(Finding finding) {
         return baseBugs.isInBaseline(finding);
     }
 
-    /**
-     * Whether the programs of a finding may show a security bug of the base. They might then work against released
-     * kernels, and must stay private.
-     */
+    /** Programs that may show a security bug of the base might work against released kernels, and must stay private. */
     public boolean mayHarmBase(Finding finding) {
         return baseJudge != null && baseJudge.harmCheck().mayHarm(finding);
     }
 
-    /**
-     * A cheap first check, without shrinking. Returns the judgement if the failure is plainly known, or null if it
-     * needs {@link #judge}.
-     */
+    /** A cheap check, without shrinking. Null if the failure needs {@link #judge}. */
     public @Nullable Known judgeIfPlainlyKnown(Finding unshrunk) {
         if (boundedCaches.explainsLeak(unshrunk)) {
             return new Known(unshrunk, Rule.BOUNDED_CACHE);
@@ -138,9 +100,8 @@ public final class Judge {
     }
 
     /**
-     * Whether a suspected leak is a false alarm of the short leak check, which watches the kernel's counters over a few
-     * runs of a program. Most counters can also grow for a few runs on a correct kernel, as when a cache fills. For
-     * such a counter, this method makes the full leak check, and returns true if that finds no leak.
+     * Most counters can grow for a few runs on a correct kernel, as when a cache fills. For those, this makes the full
+     * leak check.
      */
     public boolean isFalseAlarmOfLeakCheck(Finding unshrunk) {
         Failure failure = unshrunk.failure();
@@ -153,12 +114,10 @@ public final class Judge {
         return needsRepetition && unshrunk.reproduceOn(patched) == null;
     }
 
-    /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
     public Judgement judge(Finding unshrunk, boolean shrink) {
         return triage(unshrunk, shrink).judgement();
     }
 
-    /** Like {@link #judge}, but also returns the log of what was tried. */
     TriageResult triage(Finding unshrunk, boolean shrink) {
         List<Attempt> log = new ArrayList<>();
         Judgement judgement = repeatAndJudge(unshrunk, shrink, log);
@@ -169,11 +128,10 @@ public final class Judge {
         return new TriageResult(judgement, log);
     }
 
-    /** Carries out the steps in the class comment, and appends each attempt to {@code log}. */
     private Judgement repeatAndJudge(Finding unshrunk, boolean shrink, List<Attempt> log) {
         if (unshrunk.failure().countsOnlyIfAbsentFromBase() && baseJudge != null) {
-            // An example is a page that reclaim did not evict. Released kernels sometimes do that too, so it is a
-            // failure only if the base does better. Even repeating it takes both kernels, which Regressions does.
+            // Released kernels sometimes fail to evict a page too, for example. Even repeating such a failure takes
+            // both kernels.
             return new Regressions(patched, baseJudge.base(), kernel, stop).judge(unshrunk, shrink, log);
         }
         Finding repeated = tryToRepeat(unshrunk);
@@ -191,10 +149,7 @@ public final class Judge {
                 : judgement;
     }
 
-    /**
-     * Judges a leak whose shrunk program only fills a bounded cache. That excuses the patch, unless shrinking has
-     * removed a real leak. In that case the original program is judged again, without shrinking.
-     */
+    /** A bounded cache excuses the patch, unless shrinking has removed a real leak. */
     private Judgement rejudgeBoundedCache(Finding original, Finding shrunk, List<Attempt> log) {
         boundedCaches.rememberCacheAsBounded(original);
         return boundedCaches.leaksBeforeShrinking(original, shrunk)
@@ -202,10 +157,7 @@ public final class Judge {
                 : new Known(shrunk, Rule.BOUNDED_CACHE);
     }
 
-    /**
-     * Runs the failing program again: first alone, and if that passes, after the programs that preceded it. Returns the
-     * repeated finding, or null if the failure does not repeat.
-     */
+    /** Runs the program alone, and then after the earlier ones. Null if the failure does not repeat. */
     private @Nullable Finding tryToRepeat(Finding unshrunk) {
         Finding alone = unshrunk.withoutEarlierPrograms().reproduceOn(patched);
         if (alone != null || unshrunk.earlier().isEmpty()) {
@@ -227,7 +179,6 @@ public final class Judge {
                 : judgeAgainstBase(baseJudge, repeated, shrink, log);
     }
 
-    /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
     private Judgement judgeAgainstBaseline(Finding repeated, boolean shrink, List<Attempt> log) {
         ReportingShrinker shrinker = new ReportingShrinker(patched, kernel, stop, progress);
         Finding shrunk = shrink
@@ -236,13 +187,11 @@ public final class Judge {
         return baseBugs.isInBaseline(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
-    /** Judges a failure that repeats, by running it on the base before and after shrinking. */
     private Judgement judgeAgainstBase(BaseJudge onBase, Finding repeated, boolean shrink, List<Attempt> log) {
         if (onBase.failsAlikeAndLog(repeated, Question.SAME_PROGRAM, log)) {
             return onBase.excuseAsSameOnBase(repeated);
         }
-        // The failure may be a wrong value that is followed by a crash. If the base has the wrong value but does not
-        // crash, only the crash is new. Judge that crash instead.
+        // If the base has the wrong value but not the crash that follows it, only the crash is new.
         Finding crash = new PatchComparison(patched, onBase.base()).findNewCrash(repeated);
         if (crash != null) {
             return repeatAndJudge(crash, shrink, log);

@@ -10,8 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Makes a {@link TestOutput} from what a test program has printed, and from its wait status. The program prints KTAP,
- * the format of the kernel's selftests. These lines count, and all others are ignored:
+ * Parses a test program's KTAP output and wait status. These lines count, and all others are ignored:
  *
  * <pre>
  * 1..3                       the plan: there will be 3 cases
@@ -21,27 +20,19 @@ import java.util.regex.Pattern;
  * </pre>
  */
 final class KtapParser {
-    /** A result line. Group 1 is its number, if it has one. */
     private static final Pattern RESULT = Pattern.compile("(?:not )?ok(?: (\\d{1,9})\\b.*| .*)?");
 
-    /** The plan line. Group 1 is the number of cases. */
     private static final Pattern PLAN = Pattern.compile("1\\.\\.(\\d{1,9})\\b.*");
 
-    /** A result line such as {@code ok 3 name # SKIP no swap}. */
     private static final String SKIP_DIRECTIVE = "(?i).*# *(SKIP|TODO)\\b.*";
 
-    /** A result line such as {@code not ok 3 name # XFAIL}. */
     private static final String XFAIL_DIRECTIVE = "(?i).*# *XFAIL\\b.*";
 
     private static final int NO_PLAN = -1;
 
-    /**
-     * The wait status of a program that exits with {@code KSFT_SKIP}, which is 4. The exit code is the second byte of a
-     * wait status.
-     */
+    /** {@code KSFT_SKIP} is 4, and the exit code is the second byte of a wait status. */
     private static final int SKIP_WAIT_STATUS = 4 << Byte.SIZE;
 
-    /** The bits of a wait status that hold the signal. */
     private static final int SIGNAL_MASK = 0x7f;
 
     private final SortedMap<Integer, Case> cases = new TreeMap<>();
@@ -76,10 +67,7 @@ final class KtapParser {
         }
     }
 
-    /**
-     * Tells a result from prose such as "ok so far". After a plan, both count as results. Without a plan, the line must
-     * start with "not" or "ok -", or be just "ok".
-     */
+    /** Tells a result from prose such as "ok so far". After a plan, both count as results. */
     private boolean isUnnumberedResult(String line) {
         return plannedCases != NO_PLAN || line.matches("not.*|ok( -.*)?");
     }
@@ -92,7 +80,6 @@ final class KtapParser {
         }
     }
 
-    /** The result in a line. The directives SKIP and TODO make it a skip, and an expected failure (XFAIL) passes. */
     private static KtapResult reported(String line) {
         if (line.matches(SKIP_DIRECTIVE)) {
             return KtapResult.SKIP;

@@ -12,25 +12,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Makes the last attempt to find a patched kernel's failure on the <i>base</i>, the kernel without the patch. The
- * failing program itself does not show the bug on the base, even with another timing ({@link BaseInquiry} has tried
- * that). But a harmless patch can make an old bug easier to reach, so that the base needs one call more, or another
- * order of calls. So this class runs the {@link NearbyPrograms}, which differ from the failing program by one edit.
- *
- * <p>If the base does not show the bug, the judgement is {@link New}, unless the base is known to have this crash and
- * the runs may have missed it. A {@link PublicationCheck} says whether a new failure may be published.
- *
- * <p>A <i>sweep</i> runs a series of programs on the base, until one shows the bug or the sweep's budget is spent. A
- * program's <i>timing</i> is the delays of its races, and which of its allocations are made to fail (fail-nth).
+ * The last attempt to find a failure on the base, in the {@link NearbyPrograms}. A harmless patch can make an old bug
+ * easier to reach, so that the base needs one call more, or another order of calls.
  */
 final class NearbyInquiry {
-    /** The budget of a sweep if the failure resembles a known bug of the base. An average call costs 1. */
+    /** An average call costs 1. */
     private static final int BUDGET_IF_SIMILAR_BUG_KNOWN = 120_000;
 
-    /** The budget for any other failure. A short sweep is still useful, since the base may have an unknown bug. */
+    /** A short sweep is useful for any failure, since the base may have an unknown bug. */
     private static final int SHORT_BUDGET = 12_000;
 
-    /** The patched kernel's failure. Its {@code trimmed()} form lacks the calls after the failing call. */
     private final DisputedFailure disputed;
 
     private final BaseSweeps sweeps;
@@ -47,8 +38,8 @@ final class NearbyInquiry {
     Judgement judge() {
         Finding finding = disputed.finding();
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
-            // A single call has found that the kernel breaks a rule of the MTE ABI. Such a call has its own thread and
-            // its own page. No other call can change its result, so nearby programs would show nothing new.
+            // A call that tests a rule of the MTE ABI has its own thread and page, so no other call can change its
+            // result.
             return new New(finding, /* baseCleared= */ !publication.timingHarmsBase());
         }
         if (baseFailsNearby()) {
@@ -76,7 +67,6 @@ final class NearbyInquiry {
         return disputed.baseBugs().hasBugResembling(disputed.finding()) ? BUDGET_IF_SIMILAR_BUG_KNOWN : SHORT_BUDGET;
     }
 
-    /** The nearby programs, each as a finding that expects the patched kernel's failure. */
     private Stream<Finding> nearbyVariants() {
         Finding trimmed = disputed.trimmed();
         // If the base has had this failure in some other program, that program's calls are the first to be added.
@@ -89,10 +79,7 @@ final class NearbyInquiry {
         return sameBugCheck.baseHasBugIn(variant.program());
     }
 
-    /**
-     * Whether the base may have the bug although no nearby program has shown it. The sweep may have been cut short. Or
-     * the base needs another timing: the nearby programs keep the timing that fails on the patched kernel.
-     */
+    /** The sweep may have been cut short, or the base needs another timing than the one that fails with the patch. */
     private boolean mayHaveMissedOldBug() {
         return Retiming.dependsOnTiming(disputed.trimmed()) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
@@ -103,10 +90,7 @@ final class NearbyInquiry {
         return disputed.baseBugs().wasSeenOnBase(finding) && isCrash;
     }
 
-    /**
-     * Whether a second sweep must vary the timing of each nearby program. That is costly. It is done only for a failure
-     * that resembles a security bug of the base, and only if nothing else keeps the program private anyway.
-     */
+    /** Costly, so only for what resembles a security bug of the base, and would otherwise be published. */
     private boolean needsRetimedSweep() {
         return Retiming.dependsOnTiming(disputed.trimmed())
                 && disputed.deservesExhaustiveSweeps()
@@ -120,9 +104,7 @@ final class NearbyInquiry {
     }
 
     /**
-     * Whether the base has the bug in a nearby program with a slightly shifted timing. A nearby program does not count
-     * if it also fails on the base with its original timing. The first sweep has already seen that failure, and has
-     * judged it to be a different bug.
+     * A program that fails with its original timing too does not count: the first sweep has judged that another bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
         return Retiming.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)

@@ -18,17 +18,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Lists the test programs that differ from a given program by one edit. An edit drops a call, reorders a call, adds a
- * call, or narrows a call to half of its range of pages. {@link NearbyInquiry} runs these programs on the kernel
- * without the patch, to see whether that kernel shows the same bug in a similar program.
- *
- * <p>A {@link Step} is one call, or several calls that race. A step is always dropped or reordered as a whole.
+ * The programs that differ from a given one by one edit: a call dropped, reordered, added, or narrowed to half of its
+ * range. The calls of a race are dropped or reordered together.
  */
 final class NearbyPrograms {
-    /** The data or tag that an added call stores. It differs from 1, which the calls of a shrunk program store. */
+    /** Differs from 1, which the calls of a shrunk program store. */
     private static final int STORED_VALUE = 2;
 
-    // The numbers of the processes that a fork can create. A program starts with process 0.
     private static final int SECOND_PROCESS = 1;
     private static final int THIRD_PROCESS = 2;
 
@@ -41,11 +37,8 @@ final class NearbyPrograms {
     }
 
     /**
-     * Lists the nearby programs, beginning with those that are likeliest to show the bug. A program is left out if the
-     * kernel cannot run it, or if the specification does not define what one of its calls does.
-     *
-     * @param suspects the calls that are tried first as the added call. All other types of call are tried later,
-     *     except the slow types.
+     * The likeliest to show the bug come first, and {@code suspects} are the first calls to be added. Programs that are
+     * unsupported or undefined are left out.
      */
     static Stream<Program> of(Program program, List<Call> suspects, Capabilities kernel) {
         NearbyPrograms nearby = new NearbyPrograms(program);
@@ -79,9 +72,8 @@ final class NearbyPrograms {
     }
 
     /**
-     * The programs in which one call gets only the first or the second half of its range. This helps if the patch makes
-     * a call work on its range piece by piece, and an old bug shows when only the first piece is done. The unpatched
-     * kernel reaches that state only if the call is given a smaller range.
+     * The patch may make a call work piece by piece, and an old bug may show when only the first piece is done. The
+     * base reaches that state only with a smaller range.
      */
     private List<Program> withOneRangeHalved() {
         List<Program> programs = new ArrayList<>();
@@ -109,25 +101,20 @@ final class NearbyPrograms {
         return programs;
     }
 
-    /** The calls that are worth adding, the most promising first. The program's own calls lead. */
     private Set<Call> callsToAdd() {
         Set<Call> calls = new LinkedHashSet<>(program.calls());
-        // These calls, which the search uses too, bring a folio into a new state. An example is mprotect to read-only.
         CallTable.stateChangingCalls().forEach(builder -> calls.add(builder.call()));
-        // The table has a row for every type of call.
         CallTable.rows().forEach(row -> calls.add(Call.of(row.type())));
         calls.removeIf(call ->
                 call.type() == CallType.SETUP || CallTable.row(call.type()).has(CallRow.Flag.SLOW));
         return calls;
     }
 
-    /** The programs with this call inserted at each position, from the end backwards, on each likely range of pages. */
     private List<Program> withCallAdded(Call call) {
         List<Program> programs = new ArrayList<>();
         for (int position = steps.size(); position >= 0; position--) {
             for (Range pages : pagesAround(position)) {
                 Call adapted = adapt(call, pages);
-                // The setup holds the program's settings. Raise its number of pages if the call's destination needs it.
                 int size = Math.max(
                         program.setup().get(Arg.PAGES), adapted.destination().end());
                 if (size <= Arg.PAGES.max()) {
@@ -151,17 +138,13 @@ final class NearbyPrograms {
         return ranges;
     }
 
-    /**
-     * Adapts a call to this program and to a range of pages. This sets the arguments for every type of call, and each
-     * call ignores those that it does not take.
-     */
+    /** Each call ignores the arguments that it does not take. */
     private Call adapt(Call call, Range pages) {
         boolean alreadyForks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
         // The default is node 0, and uses() is true if the program gives another value anywhere.
         boolean alreadyUsesNode1 = program.uses(Arg.NODE);
         int endOfProgramsPages = program.setup().get(Arg.PAGES);
         return AddressSpace.callOnRange(call, pages)
-                // The added call does not race, so clear RACE and the two delays of a race, DELAY and RESUME.
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)
                 .with(Arg.RESUME, 0)

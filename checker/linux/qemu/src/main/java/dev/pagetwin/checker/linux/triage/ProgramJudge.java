@@ -18,26 +18,19 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a user's own test program on a patched kernel and on the <i>base</i>, the kernel without the patch, to make a
- * {@link ProgramJudgement}. Each problem of the first run on the patched kernel is looked for in further runs.
- *
- * <p>A problem is either a <i>failure</i> of the kernel, such as a crash or a leak, or a <i>complaint</i> that the
- * program itself makes, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program
- * is run several times, each time with another delay after the boot: its <i>start time</i>. The patch is to blame only
- * if the problem shows at no start time on the base, and at enough of them with the patch.
+ * Makes a {@link ProgramJudgement}. The patch is to blame for a problem only if it shows at no start time on the base,
+ * and at enough of them with the patch.
  */
 final class ProgramJudge {
-    /** A correct kernel never fails. So the first run and one more are enough to blame the patch for a failure. */
+    /** A correct kernel never fails, so the first run and one more are enough. */
     private static final int RUNS_TO_CONFIRM_FAILURE = 2;
 
-    /** The patch is blamed for a complaint only if the program makes it at every start time. */
     private static final int RUNS_TO_CONFIRM_COMPLAINT = ProgramJudgement.START_TIMES;
 
     private final Runs patched;
     /** Null if there is no patch, and so no second kernel. */
     private final @Nullable Runs base;
 
-    /** A cache, so that the output of each run is parsed only once. */
     private final Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
 
     private ProgramJudge(Runs patched, @Nullable Runs base) {
@@ -74,7 +67,6 @@ final class ProgramJudge {
         return problems;
     }
 
-    /** Whether a run has the same failure and, for a leak, leaks at least as much. */
     private static boolean hasFailure(Execution run, Failure failure) {
         return run.failures().stream().anyMatch(found -> found.sameAs(failure) && found.amount() >= failure.amount());
     }
@@ -95,18 +87,11 @@ final class ProgramJudge {
                 .containsKey(name);
     }
 
-    /** The complaints of a run, as a map from the name of each to its text. */
+    /** Maps the name of each complaint to its text. */
     private static Map<String, String> complaints(Execution execution, TestOutput expected) {
         return execution.hasEnded() ? TestOutput.of(execution).problems(expected) : Map.of();
     }
 
-    /**
-     * Decides who is to blame for a problem. Each start time is tried on the base, and then, if the problem has never
-     * shown there, on the patched kernel.
-     *
-     * @param shows whether a run has the problem
-     * @param requiredRuns at how many start times the patched kernel must have the problem
-     */
     private Blame blame(Predicate<Execution> shows, int requiredRuns) {
         Stream<Integer> startTimes =
                 IntStream.range(0, ProgramJudgement.START_TIMES).boxed();
@@ -117,12 +102,12 @@ final class ProgramJudge {
         return switch (decision.cause()) {
             case PATCH -> Blame.NEW;
             case BASE -> Blame.KNOWN;
-            case CHANCE -> Blame.UNSTEADY; // It shows too rarely with the patch.
-            case UNKNOWN -> Blame.UNCOMPARED; // A run on the base has not finished.
+            case CHANCE -> Blame.UNSTEADY;
+            case UNKNOWN -> Blame.UNCOMPARED;
         };
     }
 
-    /** Whether the base shows the problem at a start time. If that run does not finish, its silence proves nothing. */
+    /** If the base's run does not finish, its silence proves nothing. */
     private Noise.Sighting lookOnBase(int start, Predicate<Execution> shows) {
         if (base == null) {
             return Noise.Sighting.ABSENT;
@@ -134,7 +119,7 @@ final class ProgramJudge {
         return onBase.hasEnded() ? Noise.Sighting.ABSENT : Noise.Sighting.UNKNOWN;
     }
 
-    /** The runs of one kernel, by start time. A run is made when it is first asked for, which must be in order. */
+    /** A run is made when it is first asked for, which must be in the order of the start times. */
     private static final class Runs {
         private final Kernel kernel;
         private final boolean checksLeaks;

@@ -4,23 +4,14 @@ import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 
 /**
- * Says whether a test program that fails on a patched kernel may be published. The danger is that the program also
- * shows a security bug of the <i>base</i>, the kernel without the patch. It could then work against released kernels.
+ * Says whether a failing program may be published. One that also shows a security bug of the base could work against
+ * released kernels. So if the failure resembles such a bug, the program stays private unless the sweeps were complete.
  *
- * <p>If the failure resembles a known security bug of the base, the program stays private unless the <i>sweeps</i> were
- * complete. A sweep runs changed copies of the program on the base: with other timings (delays of races, and failing
- * allocations), or with one call edited ("nearby programs"). A sweep is cut short when its budget is spent.
- *
- * @param disputed the failure of the patched kernel
- * @param sweeps the sweeps so far, none of which has shown that failure on the base
- * @param timingHarmsBase whether the program, run with another timing, has shown a possible security bug of the base
- *     other than a leak
+ * @param timingHarmsBase whether another timing has shown a possible security bug of the base, other than a leak
  */
 record PublicationCheck(DisputedFailure disputed, BaseSweeps sweeps, boolean timingHarmsBase) {
-    /** Whether the sweeps so far leave no reason to keep the failure private. */
     boolean isAllowed() {
-        // Anyone who replays a published program with "pagetwin linux replay" also tries other timings of it. That
-        // would reveal the base's security bug, even if the failure of the patched kernel is harmless.
+        // "pagetwin linux replay" also tries other timings, which would reveal the base's security bug.
         if (timingHarmsBase) {
             return false;
         }

@@ -19,26 +19,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds, confirms and shrinks a {@link Regression}: a test program does worse on a patched kernel than on the base, the
- * kernel without the patch. For example, a call now returns an error. Seeing a regression takes both kernels.
- *
- * <p>The difference could be chance, since any patch shifts timing and page frames. So the program is run again in
- * <i>disturbed</i> variants, which start later and get other page frames. The regression is confirmed if the base never
- * has the bad result in these variants, and the patched kernel has it often.
- *
- * @param tested the patched kernel
- * @param kernel the features of the patched kernel
+ * Finds, confirms and shrinks a {@link Regression}. The difference could be chance, since any patch shifts timing and
+ * page frames. So it is confirmed only if, in <i>disturbed</i> variants, the base never has the bad result and the
+ * patched kernel has it often.
  */
 public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
-    /** How many disturbed variants must show the regression. Chance hardly ever makes a quarter of them show it. */
+    /** Chance hardly ever makes a quarter of the variants show a regression. */
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
-    /** Runs the {@code earlier} programs and then {@code program}. Returns the first regression in it, or null. */
     public @Nullable Finding findRegression(List<Program> earlier, Program program) {
         return new PatchComparison(tested, base).findRegression(earlier, program);
     }
 
-    /** Confirms a regression, and shrinks it if asked to. Records in {@code log} what was tried, for the report. */
     Judgement judge(Finding unshrunk, boolean shrink, List<Attempt> log) {
         Judgement judgement = confirm(unshrunk, log);
         if (!shrink || !(judgement instanceof Judgement.New)) {
@@ -52,13 +44,11 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         return shrunk instanceof Judgement.New ? shrunk : judgement;
     }
 
-    /** Runs a finding's programs on both kernels. Returns their regression if it is the expected one, or else null. */
     private @Nullable Finding reproduce(Finding finding) {
         Finding found = findRegression(finding.earlier(), finding.program());
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
 
-    /** Runs the disturbed variants of a finding on both kernels. Returns {@code New} if they confirm the regression. */
     private Judgement confirm(Finding finding, List<Attempt> log) {
         List<Finding> repeats = new ArrayList<>();
         Predicate<Finding> repeatsWithPatch = variant -> {
@@ -69,7 +59,6 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return repeated != null;
         };
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
-        // This runs the variants on the base. If none has the bad result there, it runs them on the patched kernel.
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, this::sightingOnBase, repeatsWithPatch, REPEATS, stop);
         log.add(Attempt.OnBase.of(Attempt.Question.OTHER_FRAMES, decision));
@@ -87,7 +76,6 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         };
     }
 
-    /** Whether the base, too, has the patched kernel's bad result when it runs a variant. */
     private Noise.Sighting sightingOnBase(Finding variant) {
         Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
         Failure failure = outcome.failure();

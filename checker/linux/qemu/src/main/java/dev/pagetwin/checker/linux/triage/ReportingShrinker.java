@@ -9,13 +9,10 @@ import java.util.function.Predicate;
 
 /** Runs the {@link Shrinker} for a {@link Judge}, shows its progress to the user, and logs the result. */
 record ReportingShrinker(Runner patched, Capabilities kernel, Stop stop, TriageProgress progress) {
-    /** For {@link #shrink}: every smaller program that still fails is kept. */
     static final Predicate<Finding> ACCEPT_EVERY_CANDIDATE = _ -> true;
 
-    /** For {@link #shrink}: no program counts as a known bug, so shrinking gets its full budget. */
     static final Predicate<Finding> NEVER_GIVE_UP_EARLY = _ -> false;
 
-    /** Shrinks a finding, and reports the progress. See {@link Shrinker#shrink} for the two predicates. */
     Finding shrink(Finding start, Predicate<Finding> isAcceptable, Predicate<Finding> looksKnown, List<Attempt> log) {
         progress.showShrinking(start);
         Predicate<Finding> acceptAndReport = smaller -> {

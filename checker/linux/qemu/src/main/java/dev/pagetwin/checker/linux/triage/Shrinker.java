@@ -8,25 +8,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Shrinks a {@link Finding}: a kernel's failure, with the test programs that cause it. The {@link Judge} and the
- * command {@code linux shrink} use this. The method is delta debugging: edit the program, run it, and keep the edit if
- * the kernel still has the same failure.
- *
- * <p>This class only sets the order of the edits, from coarse to fine. {@link CallDropper}, {@link CallSimplifier} and
- * {@link EarlierProgramShrinker} make the edits. {@link ShrinkingCase} runs each edited program, and remembers the
- * smallest that has failed.
- */
+/** Shrinks a {@link Finding} by delta debugging. This class only orders the edits, from coarse to fine. */
 public final class Shrinker {
     private Shrinker() {}
 
     /**
-     * Returns the smallest finding that still fails. Shrinking ends early if the budget is spent, or if {@code stop}
-     * signals an interrupt.
-     *
-     * @param start a failure that repeats, with the programs that cause it
-     * @param isAcceptable the caller's veto: a smaller finding that fails is kept only if this predicate accepts it
-     * @param looksKnown whether a finding looks like a known bug. If so, shrinking gets a much smaller budget.
+     * Returns the smallest finding that still fails and {@code isAcceptable}. One that {@code looksKnown} gets a much
+     * smaller budget.
      */
     public static Finding shrink(
             Runner runner,
@@ -45,8 +33,8 @@ public final class Shrinker {
     }
 
     /**
-     * Shrinks with the caller's own test. {@code runCandidate} runs an edited finding, and returns it with the failure
-     * that the run has shown, or null if the run does not have the same failure.
+     * {@code runCandidate} returns an edited finding with the failure of its run, or null if that is not the same
+     * failure.
      */
     static Finding shrink(
             Runner runner,

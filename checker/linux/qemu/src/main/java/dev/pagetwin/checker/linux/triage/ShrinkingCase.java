@@ -24,21 +24,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The smallest failing case that a {@link Shrinker} has found so far. A case is a failing test program, its failure,
- * and any earlier programs that must run before it in the same boot. A {@link Finding} holds these three things.
- *
- * <p>The {@code try} methods take an edited case, called a candidate, and run it on the kernel. If the candidate has
- * the same failure, it is adopted as the current case and the method returns true. Once the budget is spent, candidates
- * are refused without a run, except by {@link #tryProgramsIgnoringBudget}.
+ * The smallest failing case that a {@link Shrinker} has found so far. A {@code try} method runs a candidate, and if it
+ * has the same failure, adopts it and returns true. Once the budget is spent, candidates are refused without a run.
  */
 final class ShrinkingCase {
-    /** A candidate with this many calls or more is not retried with other delays in its race. */
     private static final int MAX_CALLS_FOR_RETRY = 40;
 
-    /**
-     * The amounts by which a race's delay is shifted for a retry. The delay is the number of instructions until the
-     * second thread starts. After an edit, the delay that hits the race tends to differ by about this much.
-     */
+    /** In instructions. After an edit, the delay that hits a race tends to differ by about this much. */
     private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
 
     private final Runner runner;
@@ -46,23 +38,14 @@ final class ShrinkingCase {
     private final ShrinkingBudget budget;
     private final Finding start;
 
-    /** Runs a candidate. Returns it with the failure of that run, or null if the run does not have the same failure. */
     private final Function<Finding, @Nullable Finding> runCandidate;
 
-    /** The candidates that have run, each as its list of programs, so that none runs twice. */
     private final Set<List<Program>> tried = new HashSet<>();
 
-    /** The candidates that have failed, the smallest first. */
     private final Deque<Finding> failingCandidates = new ArrayDeque<>();
 
-    /** The smallest failing case so far. */
     private Finding current;
 
-    /**
-     * Begins with the case {@code start}.
-     *
-     * @param looksKnown whether a case looks like a known bug, for which the budget is much smaller
-     */
     ShrinkingCase(
             Runner runner,
             Capabilities kernel,
@@ -90,15 +73,12 @@ final class ShrinkingCase {
         return current.failure();
     }
 
-    /** Whether the failure belongs to one call. A leak, for example, does not. Calls are numbered from 1. */
+    /** Calls are numbered from 1. A leak, for example, belongs to none. */
     boolean hasFailingCall() {
         return failure().call() > 0;
     }
 
-    /**
-     * The number of calls in all programs. Each earlier program counts as one extra call, so that dropping an empty
-     * program also reduces the size.
-     */
+    /** Each earlier program counts as one extra call, so that dropping an empty one also reduces the size. */
     int size() {
         int earlierCalls = current.earlier().stream()
                 .mapToInt(before -> before.calls().size())
@@ -112,22 +92,18 @@ final class ShrinkingCase {
         }
     }
 
-    /** Tries the failing program with these steps in place of its own. A step is one call, or calls that race. */
     boolean trySteps(List<Step> steps) {
         return tryProgram(Program.of(program().setup(), steps));
     }
 
-    /** Tries an edit of the failing program, after the same earlier programs. */
     boolean tryProgram(Program edited) {
         return tryPrograms(current.earlier(), edited);
     }
 
-    /** Tries a candidate in which the earlier programs may be edited too. */
     boolean tryPrograms(List<Program> editedEarlier, Program edited) {
         return !budget.isSpentFor(current) && tryProgramsIgnoringBudget(editedEarlier, edited);
     }
 
-    /** Like {@link #tryPrograms}, but also when the budget is spent. */
     boolean tryProgramsIgnoringBudget(List<Program> editedEarlier, Program edited) {
         // An edit may leave calls whose behaviour is undefined, such as a load from a page that is no longer mapped.
         Finding candidate = new Finding(editedEarlier, edited.withoutUndefinedCalls(), failure());
@@ -139,12 +115,10 @@ final class ShrinkingCase {
         return isFirstTry && (adoptIfFailing(candidate) || adoptWithShiftedRace(candidate));
     }
 
-    /** Whether shrinking is interrupted, or the failure looks like a known bug and has used up its small budget. */
     boolean shouldGiveUp() {
         return budget.shouldGiveUpOn(current);
     }
 
-    /** Whether a candidate has calls, the kernel supports them, and all its programs can run in one boot. */
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
         if (last.calls().isEmpty() || kernel.missingFeatureFor(last) != null) {
@@ -155,7 +129,6 @@ final class ShrinkingCase {
                 .allMatch(before -> Runner.bootSetup(before.setup()).equals(bootSettings));
     }
 
-    /** Runs a candidate, and makes it the current case if it has the same failure. */
     private boolean adoptIfFailing(Finding candidate) {
         Finding found = runCandidate.apply(candidate);
         if (found == null || !wrongErrorCode(found.failure()).equals(wrongErrorCode(failure()))) {
@@ -167,11 +140,7 @@ final class ShrinkingCase {
         return true;
     }
 
-    /**
-     * The errno or the fault with which a call has wrongly failed; empty for any other failure. Shrinking must keep
-     * this code, since a wrong EINVAL and a wrong ENOMEM would otherwise count as the same failure, although they are
-     * different bugs.
-     */
+    /** Shrinking must keep the errno or fault: a wrong EINVAL and a wrong ENOMEM are different bugs. */
     private static OptionalLong wrongErrorCode(Failure failure) {
         Violation.Mismatch mismatch = failure.mismatch();
         if (mismatch == null) {
@@ -182,10 +151,7 @@ final class ShrinkingCase {
         return isErrno || isFault ? OptionalLong.of(mismatch.found()) : OptionalLong.empty();
     }
 
-    /**
-     * Retries a candidate that did not fail, with other delays in its last race. An edit shifts the race's window a
-     * little, so the old delay may now miss it. Returns whether a retry was adopted.
-     */
+    /** An edit shifts the window of the last race a little, so the old delay may now miss it. */
     private boolean adoptWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();
         OptionalInt lastRace = IntStream.range(0, calls.size())
@@ -206,7 +172,7 @@ final class ShrinkingCase {
         return false;
     }
 
-    /** Retries take time, so only a small candidate gets them, and only if it is shorter than the current case. */
+    /** Retries take time, so only a small candidate that is shorter than the current case gets them. */
     private boolean isWorthRetrying(Finding candidate) {
         int calls = candidate.program().calls().size();
         boolean hasFewerCalls = calls < program().calls().size();
@@ -216,11 +182,8 @@ final class ShrinkingCase {
     }
 
     /**
-     * Runs the failing candidates again, the smallest first, and returns the first that still fails. If none does,
-     * returns the case with which shrinking began.
-     *
-     * <p>This second run matters for leaks. To save time, a candidate's first run has only a short leak check, in which
-     * a cache that is still filling looks like a leak. A stall, in which the kernel hangs, is too slow to run again.
+     * A candidate's first run has only a short leak check, in which a filling cache looks like a leak. So this returns
+     * the smallest that fails again, or else the first case. A stall is too slow to run again.
      */
     Finding confirmSmallest() {
         boolean isStall = failure().kind() == Failure.Kind.STALL;

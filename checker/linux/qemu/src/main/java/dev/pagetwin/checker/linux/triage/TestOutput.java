@@ -7,41 +7,33 @@ import java.util.SortedMap;
 import java.util.StringJoiner;
 
 /**
- * What a user's test program has reported: its top-level KTAP lines, and how it ended. KTAP is the output format of the
- * kernel's selftests; see {@code Documentation/dev-tools/ktap.rst}.
+ * What a user's test program has reported in top-level KTAP lines ({@code Documentation/dev-tools/ktap.rst}), and how
+ * it ended.
  *
- * @param cases the result lines, by their number. Names cannot serve as keys: two cases may have the same name, and a
- *     case may print another name when it fails.
+ * @param cases by number: two cases may have the same name, and a case may print another when it fails
  * @param abnormalEnding what is wrong apart from the cases, such as {@code was killed by SIGBUS}; else empty
- * @param skipped whether the whole program skipped itself
  */
 public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, boolean skipped) {
-    /** What a KTAP line says. */
     public enum KtapResult {
         OK,
         NOT_OK,
         SKIP
     }
 
-    /** One result line. */
     public record Case(KtapResult reported, String line) {}
 
-    /** Reads the output and the wait status of a run. Lines that are not KTAP are ignored. */
     public static TestOutput of(Execution run) {
         return KtapParser.parse(run);
     }
 
-    /** Whether some case has passed. A program without cases passes by ending normally. */
+    /** A program without cases passes by ending normally. */
     public boolean hasPassedAnyCase() {
         return cases.isEmpty() ? abnormalEnding.isEmpty() && !skipped : count(KtapResult.OK) > 0;
     }
 
     /**
-     * Returns the problems of this run: its failed cases, and its abnormal ending if it has one. Without such an
-     * ending, a skipped case counts too if it passes in {@code reference}. Each key names a problem, and is the same in
-     * every run. Each value is a text for the report.
-     *
-     * @param reference the output to compare with, normally from the kernel without the patch
+     * Maps the name of each problem, which is the same in every run, to its text. After a normal ending, a skipped case
+     * counts too if it passes in {@code reference}.
      */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
@@ -60,7 +52,6 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
         return problems;
     }
 
-    /** A problem for each case that passes in {@code reference}, but is skipped or missing here. */
     private Map<String, String> newlySkippedCases(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
         reference.cases.forEach((number, inReference) -> {
@@ -90,7 +81,6 @@ public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, 
                 + " skipped" + (abnormalEnding.isEmpty() ? "" : "; " + abnormalEnding);
     }
 
-    /** The summary of any run, with the titles of the kernel's failures. */
     public static String summaryOf(Execution execution) {
         StringJoiner summary = new StringJoiner("; ");
         summary.add(execution.hasEnded() ? of(execution).summary() : "did not finish");

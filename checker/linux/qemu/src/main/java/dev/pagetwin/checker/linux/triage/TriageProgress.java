@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import java.util.function.Consumer;
 
-/** Passes a {@link Judge}'s current activity on to the listener that shows it in a progress line. */
 final class TriageProgress {
     private Consumer<String> listener = _ -> {};
 

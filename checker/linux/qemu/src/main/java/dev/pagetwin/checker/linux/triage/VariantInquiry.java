@@ -19,24 +19,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Looks for a patched kernel's failure on the <i>base</i>, the kernel without the patch, for a {@link BaseInquiry}. The
- * base has passed the test programs that fail with the patch. So this class runs <i>variants</i> of them, which make
- * the same calls with another timing, other page frames or other settings.
- *
- * <p>Each {@code try} method returns a judgement if the base fails in a variant, and is empty otherwise.
+ * Runs the failing calls on the base with another timing, other page frames or other settings. Each {@code try} method
+ * returns a judgement if the base fails.
  */
 final class VariantInquiry {
-    /** Holds the patched kernel's failure and both kernels, and recognises that failure in another run. */
     private final DisputedFailure disputed;
 
     private final Runner base;
-    /** Runs variants until one shows the bug, and logs each question with its answer. */
     private final BaseSweeps sweeps;
 
-    /** The failure of the patched kernel, with the programs that cause it. */
     private final Finding finding;
 
-    /** The same finding, with the program cut off after the failing call, unless the kernel has crashed. */
     private final Finding trimmed;
 
     private boolean sawSecurityBugOfBase;
@@ -49,10 +42,8 @@ final class VariantInquiry {
         this.trimmed = disputed.trimmed();
     }
 
-    /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     Optional<Judgement> tryOtherTimings() {
-        // The budget is roughly how many calls the variants may make, in each of the two phases of Retiming. A
-        // possible security bug can get a larger budget. The stream of variants ends when the budget is spent.
+        // The budget is roughly how many calls the variants may make, in each of the two phases of Retiming.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
         Stream<Finding> variants = Retiming.variants(base, trimmed, budget);
         Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, variant -> {
@@ -71,7 +62,6 @@ final class VariantInquiry {
         return Optional.of(new Known(finding, Rule.OTHER_TIMING));
     }
 
-    /** Whether {@link #tryOtherTimings} has seen a possible security bug of the base, other than a leak. */
     boolean sawSecurityBugOfBase() {
         return sawSecurityBugOfBase;
     }
@@ -81,10 +71,7 @@ final class VariantInquiry {
                 failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
     }
 
-    /**
-     * In each call that has a fail-nth, makes each allocation fail in turn. Returns how many of these runs have the
-     * leak, or 0 if the failure is no leak.
-     */
+    /** Makes each allocation fail in turn, in each call that has a fail-nth. Returns 0 if the failure is no leak. */
     private long countLeakingErrorPaths(Runner runner, Finding leak) {
         if (!disputed.isLeak()) {
             return 0;
@@ -95,7 +82,6 @@ final class VariantInquiry {
                 .count();
     }
 
-    /** Starts the program later, and with other page frames. */
     Optional<Judgement> tryOtherFrames() {
         if (disputed.isLeak()) {
             // The variants below run an extra program, which could make a cache grow. Variants get only a short leak
@@ -112,7 +98,6 @@ final class VariantInquiry {
         return disturbed == null ? Optional.empty() : Optional.of(disputed.excusePatch(Rule.OTHER_FRAMES));
     }
 
-    /** Varies the settings for swap and reclaim, but only if the failure matches a known bug of the base. */
     Optional<Judgement> tryOtherSettings() {
         if (!disputed.baseBugs().hasBugCovering(finding)) {
             return Optional.empty();
@@ -129,23 +114,18 @@ final class VariantInquiry {
         return other == null ? Optional.empty() : Optional.of(disputed.excusePatch(Rule.OTHER_SETTINGS));
     }
 
-    /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
     private boolean canRunUnchanged(Program program) {
         boolean hasAllFeatures = disputed.kernel().missingFeatureFor(program) == null;
         return hasAllFeatures && program.equals(program.withoutUndefinedCalls());
     }
 
-    /**
-     * Returns copies of the program's setup, its line of settings. Each copy changes one setting for swap or reclaim.
-     */
     private List<Call> otherSetups() {
         Call setup = trimmed.program().setup();
         List<Call> setups = new ArrayList<>();
         setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
         setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
         setups.add(setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
-        // Try each kind of swap device. The kind matters, since the kernel frees swap slots early once a device is half
-        // full, and a small device is soon half full.
+        // The kind of device matters: the kernel frees swap slots early once one is half full, as a small one soon is.
         Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
         return setups;
     }

@@ -8,18 +8,8 @@ import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The kinds of {@link Evidence} that come from a comparison. Most compare a patched kernel with its base, the kernel
- * without the patch. The last kind compares a kernel with pagetwin's model.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
- */
+/** The {@link Evidence} from comparing a kernel with its base, or with the model. */
 public sealed interface ComparisonEvidence extends Evidence {
-    /**
-     * Returns a record for each feature, such as zswap, that only one of the two kernels has. Each feature was tried
-     * out by a small program, its <i>probe</i>.
-     */
     static List<Evidence> ofFeatures(Capabilities base, Capabilities patched) {
         List<Evidence> differences = new ArrayList<>();
         patched.missing().forEach((feature, reason) -> {
@@ -35,13 +25,8 @@ public sealed interface ComparisonEvidence extends Evidence {
         return differences;
     }
 
-    /**
-     * The probe of a feature works only on the base.
-     *
-     * @param withPatch why the probe does not work on the patched kernel
-     */
+    /** The probe of a feature works only on the base. */
     record LostFeature(Feature feature, Capabilities.Reason withPatch) implements ComparisonEvidence {
-        /** Whether a call of the probe fails with the patch, as opposed to succeeding without an effect. */
         boolean callFails() {
             return withPatch.cause() != Capabilities.Reason.Cause.NO_EFFECT;
         }
@@ -57,13 +42,8 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /**
-     * The probe of a feature works only with the patch.
-     *
-     * @param onBase why the probe does not work on the base
-     */
+    /** The probe of a feature works only with the patch. */
     record GainedFeature(Feature feature, Capabilities.Reason onBase) implements ComparisonEvidence {
-        /** Whether the base has the feature, but refuses the probe's request on purpose. */
         boolean wasForbidden() {
             return onBase.cause() == Capabilities.Reason.Cause.FORBIDDEN;
         }
@@ -81,11 +61,7 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * The base and the patched kernel behave differently, and the specification allows both behaviours.
-     *
-     * @param signature a short text that identifies this difference across runs
-     * @param noFunctionalChange whether the user has passed {@code --no-functional-change}, which forbids any
-     *     difference
+     * The kernels behave differently, and the specification allows both. {@code signature} identifies that across runs.
      */
     record BehaviourChange(String test, String difference, String signature, boolean noFunctionalChange)
             implements ComparisonEvidence {
@@ -102,11 +78,8 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * The user has passed {@code --no-functional-change}, which claims that the patch changes no behaviour, but the
-     * claim could not be checked. Either there is no base, or no call was compared with the base, or the differences
+     * {@code --no-functional-change} could not be checked: there is no base, no call was compared, or the differences
      * must stay secret because they may reveal a security bug.
-     *
-     * @param comparedTransitions how many transitions were compared. A transition is one call, made in one state
      */
     record IncompleteComparison(boolean hasBase, long comparedTransitions) implements ComparisonEvidence {
 
@@ -127,14 +100,8 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * The result of {@code linux conform}, which makes the same calls on Linux and in the model. The known differences
-     * between the two are documented as <i>limits</i> of the model.
-     *
-     * @param release the version of Linux
-     * @param unexplainedDifferences the differences that were found but are not documented
-     * @param staleLimits the differences that are documented but were not found
-     * @param calls how many calls were compared
-     * @param limits how many limits are documented
+     * The result of {@code linux conform}. A <i>limit</i> is a documented difference between Linux and the model, and
+     * is stale if it was not found.
      */
     record ModelComparison(
             String release,

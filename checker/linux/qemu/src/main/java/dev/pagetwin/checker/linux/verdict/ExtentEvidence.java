@@ -13,36 +13,20 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import java.util.List;
 
-/**
- * The kinds of {@link Evidence} that say how much of a kernel was tested. A run that finds no failure passes only if it
- * has tested enough.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
- */
+/** The {@link Evidence} on how much was tested. A run that finds no failure passes only if it has tested enough. */
 public sealed interface ExtentEvidence extends Evidence {
     /**
-     * How much a search has tested, if it has found no new failure. A search generates test programs, and runs them on
-     * the kernel. A program is <i>abandoned</i> if it ends early, so that it neither passes nor fails.
+     * How much a search without a new failure has tested. An <i>abandoned</i> program has ended early, and neither
+     * passes nor fails.
      *
-     * @param judgedTests the number of tests that the search has run to a verdict
-     * @param programs the number of transitions and random programs that were run, including abandoned ones
-     * @param onlyReplays whether the search has only replayed saved counterexamples. There may be few such files, so a
-     *     single test is then enough
+     * @param programs transitions and random programs, including abandoned ones
+     * @param onlyReplays if so, a single test is enough, since there may be few saved files
      */
     record SearchExtent(long judgedTests, long programs, long abandonedPrograms, boolean onlyReplays)
             implements ExtentEvidence {
         static final int MIN_TESTS = 100;
 
-        /**
-         * Adds up the counts of a finished search.
-         *
-         * @param corpus the record of what the search has run
-         * @param strategyRows the statistics of each strategy, which is one way of generating tests
-         */
         public static SearchExtent of(Corpus corpus, List<Scheduler.StrategyTotals> strategyRows) {
-            // Two kinds of program count here: random programs and transitions. A transition's program leads to a known
-            // state, and tries one more call there.
             Statistics counts = corpus.total().statistics();
             List<Transition> transitions = corpus.transitions();
             long abandonedTransitions = transitions.stream()
@@ -93,12 +77,6 @@ public sealed interface ExtentEvidence extends Evidence {
         }
     }
 
-    /**
-     * How well the tests have covered the lines that the patch changes.
-     *
-     * @param gate the coverage that the user requires, as a percentage given with {@code --fail-under}
-     * @param report which of the changed lines have run
-     */
     record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
         boolean fallsShort() {
             return gate.whyTooLow(report) != null;

@@ -7,22 +7,10 @@ import dev.pagetwin.checker.linux.triage.Judgement;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/**
- * The kinds of {@link Evidence} about failures of test programs. The <i>base</i> is the kernel without the patch under
- * test. A <i>signature</i> is a short text that identifies a bug across runs, such as {@code lost data with fork}.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
- */
+/** The {@link Evidence} about failures of test programs. */
 public sealed interface FailureEvidence extends Evidence {
-    /**
-     * A failure that has been through triage. Triage repeats the failing program, shrinks it and tries it on the base.
-     * It then judges the failure as new, known or unconfirmed.
-     *
-     * @param withheld whether the report must show only the failure's title, because it may be a security bug
-     */
+    /** If the failure is {@code withheld}, the report must show only its title, because it may be a security bug. */
     record TriagedFailure(String test, Bug bug, boolean hasBase, boolean withheld) implements FailureEvidence {
-        /** What triage has concluded, to be appended to the message. Empty for a failure that is plainly new. */
         private String note() {
             if (bug.judgement() instanceof Judgement.Known known) {
                 return "; known by rule " + known.rule().text();
@@ -52,11 +40,7 @@ public sealed interface FailureEvidence extends Evidence {
         }
     }
 
-    /**
-     * A new bug has shown up while a litmus test ran. A litmus test is a short list of calls with expected outcomes.
-     * The bug is also reported separately. Both results have the same signature, so that they count as a single
-     * failure.
-     */
+    /** The bug is also reported separately, with the same signature, so that both count as a single failure. */
     record BugInLitmusTest(String test, Bug bug, String signature) implements FailureEvidence {
 
         @Override
@@ -83,7 +67,6 @@ public sealed interface FailureEvidence extends Evidence {
             return "no working base to compare with: " + failure.message();
         }
 
-        /** Copies the details of the original failure, including its counterexample file and its HTML report. */
         @Override
         public TestResult addDetails(TestResult result) {
             TestResult detailed = result.withSignature(failure.signature()).withDetail(failure.detail());

@@ -11,11 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The kinds of {@link Evidence} about the QEMU guest itself rather than about a test program: whether the kernel boots,
- * which features it has, and whether QEMU works. The <i>base</i> is the kernel without the patch under test.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ * The {@link Evidence} about the guest itself: whether the kernel boots, which features it has, and whether QEMU works.
  */
 public sealed interface GuestEvidence extends Evidence {
     /** The kernel has crashed with no program running. */
@@ -38,20 +34,14 @@ public sealed interface GuestEvidence extends Evidence {
     }
 
     /**
-     * Some requests that our init process makes at boot, such as writes to sysfs, fail only with the patch. That
-     * process is called the <i>executor</i>, because it later executes the test programs.
-     *
-     * @param errors the failed requests; never empty
+     * Some of the executor's requests at boot, such as writes to sysfs, fail only with the patch. {@code errors} is
+     * never empty.
      */
     record BootRegression(List<ExecutorError> errors) implements GuestEvidence {
         boolean onlyFilesAreMissing() {
             return errors.stream().allMatch(ExecutorError::isMissingFile);
         }
 
-        /**
-         * The error to report first, as the likely cause of the others. This is the first error that is not about a
-         * missing file or, if all are, simply the first.
-         */
         private ExecutorError likelyCause() {
             return errors.stream()
                     .filter(error -> !error.isMissingFile())
@@ -79,7 +69,6 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** A {@link BootCrash} has prevented the remaining tests. */
     record TestsPrevented(BootCrash cause) implements GuestEvidence {
 
         @Override
@@ -93,11 +82,7 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /**
-     * QEMU or the executor has failed.
-     *
-     * @param interrupted whether the user has interrupted the run. Ctrl-C also kills QEMU, which then seems to fail
-     */
+    /** QEMU or the executor has failed. Ctrl-C also kills QEMU, which then seems to fail, hence {@code interrupted}. */
     record GuestError(String test, GuestException error, boolean interrupted) implements GuestEvidence {
 
         @Override
@@ -106,10 +91,7 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /**
-     * Whether the kernel has swap and MTE, which most tests need. Each feature was tried out by a small program, its
-     * <i>probe</i>.
-     */
+    /** Whether the kernel has swap and MTE, which most tests need. */
     record Prerequisites(Capabilities capabilities) implements GuestEvidence {
         private static final List<Feature> SWAP_DEVICES = List.of(Feature.ZRAM, Feature.BRD, Feature.LOOP);
 
@@ -149,7 +131,6 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** The kernel lacks something that a test needs. */
     record UnmetNeeds(String test, List<String> needs) implements GuestEvidence {
 
         @Override
@@ -158,7 +139,7 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** The features of the base are unknown. It has booted, but it crashed or QEMU failed while the probes ran. */
+    /** The base has booted, but it crashed or QEMU failed while its features were probed. */
     record UnprobedBase(RuntimeException error) implements GuestEvidence {
 
         @Override

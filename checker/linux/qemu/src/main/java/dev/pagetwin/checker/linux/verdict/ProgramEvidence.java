@@ -8,24 +8,13 @@ import dev.pagetwin.checker.linux.triage.ProgramJudgement;
 import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.util.Set;
 
-/**
- * The kinds of {@link Evidence} from running a user's C program or a kernel selftest. The program runs on the patched
- * kernel and on its <i>base</i>, the kernel without the patch. If a problem shows, it may be started several more
- * times, each time with a different delay after the boot.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
- */
+/** The {@link Evidence} from running a user's C program or a kernel selftest. */
 public sealed interface ProgramEvidence extends Evidence {
     /**
-     * Something has gone wrong while the program ran. There are two cases. If the kernel has failed, for example by
-     * crashing, {@code problem.failure()} describes how. If the program fails a test case, newly skips one or ends
-     * abnormally, {@code problem.failure()} is null.
+     * Something has gone wrong while the program ran. {@code problem.failure()} is null unless the kernel has failed.
      *
-     * @param runs the program's first run on each kernel: {@code onTested()} and {@code onBase()}
      * @param isSelftestOfBase whether the program is a selftest that already existed before the patch
-     * @param knownSignatures the failures that the kernel is known to have, each as its signature (a short text that
-     *     identifies it). Empty if there is a base, since the base then shows what is known
+     * @param knownSignatures empty if there is a base, since the base then shows what is known
      */
     record ProgramProblem(
             String test,
@@ -34,7 +23,6 @@ public sealed interface ProgramEvidence extends Evidence {
             boolean isSelftestOfBase,
             Set<String> knownSignatures)
             implements ProgramEvidence {
-        /** Whether the patch is cleared, because the base has the same problem and the program has run to its end. */
         boolean isExcusedByBase() {
             // A new test may use an interface that the patch adds. It then fails on the base anyway, which does not
             // excuse its failure with the patch.
@@ -43,17 +31,14 @@ public sealed interface ProgramEvidence extends Evidence {
             return baseHasProblemToo && !newTestFails && runs.onTested().hasEnded();
         }
 
-        /** Whether the runs fall short of showing that the patch causes the problem. */
         boolean isUnattributed() {
             return problem.blame() != ProgramJudgement.Blame.NEW;
         }
 
-        /** Whether an existing selftest reports a failure, and there is no base to tell whether it failed before. */
         boolean isOldTestWithoutBase() {
             return isSelftestOfBase && problem.failure() == null && runs.onBase() == null;
         }
 
-        /** Whether the problem is on the list of the kernel's known failures. */
         boolean isListed() {
             return knownSignatures.contains(signature());
         }
@@ -83,9 +68,8 @@ public sealed interface ProgramEvidence extends Evidence {
         }
     }
 
-    /** How a program's run has ended. Any problems during the run are reported separately. */
+    /** How a program's run has ended. Problems during the run are reported separately. */
     record ProgramEnd(String test, Execution run) implements ProgramEvidence {
-        /** Whether the run was stopped because it had used up a budget. {@code exceededLimit()} names that budget. */
         public boolean hasUsedUpBudget() {
             return !run.exceededLimit().isEmpty();
         }

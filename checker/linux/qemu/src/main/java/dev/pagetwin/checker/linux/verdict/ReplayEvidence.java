@@ -9,26 +9,16 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kinds of {@link Evidence} from the commands {@code replay} and {@code shrink}, which run a counterexample file on
- * a kernel. A replay in which the kernel fails is not described here, but reported like any other failure.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ * The {@link Evidence} from {@code replay} and {@code shrink}. A replay in which the kernel fails is reported like any
+ * other failure.
  */
 public sealed interface ReplayEvidence extends Evidence {
-    /** A counterexample was replayed without a failure. The message says what was tested, or why it could not be. */
+    /** No failure has shown. The message says what was tested, or why it could not be. */
     record ReplayedFile(String test, ReplayEnd end, String message) implements ReplayEvidence {}
 
     /**
-     * The replay of a file that records a behaviour change: a value that differed between the patched kernel and its
-     * base, the kernel without the patch.
-     *
-     * @param recorded the change as the file describes it
-     * @param testedValue the value on the kernel under test; null if the program fails there, or lacks the
-     *     recorded call
-     * @param baseValue the same for the base. Equal to {@code testedValue} if there is no base
-     * @param noFunctionalChange whether the user has passed {@code --no-functional-change}, which forbids any
-     *     difference
+     * The replay of a behaviour change. A value is null if the program fails on that kernel, or lacks the recorded
+     * call. Without a base, both values are equal.
      */
     record ReplayedChange(
             String test,
@@ -78,11 +68,6 @@ public sealed interface ReplayEvidence extends Evidence {
         }
     }
 
-    /**
-     * {@code shrink} has reduced a program from {@code callsBefore} calls to {@code calls}.
-     *
-     * @param written whether the result could be saved in {@code file}
-     */
     record ShrunkFile(Path file, int calls, int callsBefore, boolean written) implements ReplayEvidence {
 
         @Override

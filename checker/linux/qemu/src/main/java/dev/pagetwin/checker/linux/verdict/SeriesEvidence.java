@@ -7,11 +7,7 @@ import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import java.util.List;
 
 /**
- * The kinds of {@link Evidence} that arise only for a patch series that changes locking or memory ordering. To check
- * changed locking, pagetwin builds the kernel once more, with lockdep enabled.
- *
- * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
- * {@code test()} is the name of the result, and {@code message()} its one line of text.
+ * The {@link Evidence} for a series that changes memory ordering, or locking, for which a kernel with lockdep is built.
  */
 public sealed interface SeriesEvidence extends Evidence {
     /** With lockdep enabled, the kernel compiles without the series, but not with it. */
@@ -33,11 +29,7 @@ public sealed interface SeriesEvidence extends Evidence {
         }
     }
 
-    /**
-     * The build with lockdep did not finish, because it was interrupted or hit a limit of the host machine.
-     *
-     * @param limit the exception that has ended the build
-     */
+    /** The build with lockdep was interrupted, or hit a limit of the host. */
     record LockdepBuildStopped(Unsupported limit) implements SeriesEvidence {
 
         @Override

@@ -43,32 +43,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Gives a verdict (PASS, FAIL, SKIP or INCONCLUSIVE) to each observation that was made while testing a kernel. An
- * observation is an {@link Evidence} record, such as {@code BootCrash}. Litmus tests also have a table of their own,
- * {@code LitmusVerdicts}. The whole run gets the worst of these verdicts.
- *
- * <p>The rules form a table, in which the first matching row decides. A row has one of three forms:
- * <ul>
- *   <li>{@code when(class, condition in words, predicate)} matches the records of a class that satisfy the predicate;
- *   <li>{@code otherwise(class)} matches the remaining records of that class;
- *   <li>{@code always(class)} is the only row of its class.
- * </ul>
- *
- * <p>A row ends with {@code then(verdict, reason)}, or with {@code thenKnown(reason)} for a failure that is reported
- * but does not fail the run. The strings are printed for users in {@code checker/linux/docs/verdicts.md}.
- *
- * <p>In the rows, the <i>base</i> is the kernel without the patch series under test. A <i>baseline</i> is something
- * else: a file that lists known failures.
+ * Gives each {@link Evidence} a verdict, of which the whole run gets the worst. The first matching row decides, and
+ * {@code thenKnown} reports a failure without failing the run. The strings are printed in
+ * {@code checker/linux/docs/verdicts.md}. Litmus tests also have {@code LitmusVerdicts}.
  */
 public final class VerdictTable {
-    /** The boot, and the probes. A probe is a small program that tests whether the kernel has a feature. */
     private static final List<VerdictRow> GUEST_ROWS = List.of(
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
-            // A crash at boot has kept the tests from running. If the baseline lists that crash, it does not fail the
-            // run. This row then keeps the run from passing.
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
-            // A BootRegression is a request at boot, such as a write to a sysfs file, that works only on the base.
             when(BootRegression.class, "only files are missing", BootRegression::onlyFilesAreMissing)
                     .then(SKIP, "A patch may remove a knob. The probes find lost features."),
             otherwise(BootRegression.class).then(FAIL, "A request that works on the base must still work."),
@@ -79,15 +62,9 @@ public final class VerdictTable {
                             kernel -> kernel.hasSwapDevice() && kernel.hasMte())
                     .then(PASS, "The tests can run."),
             otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
-            // Some tests need features that the kernel lacks.
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
-            // The features of the base could not be determined.
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."));
 
-    /**
-     * Failures of test programs. Triage repeats a failure and tries it on the base. Its rules may excuse the failure,
-     * for example because the base has it too or, if there is no base, because the baseline lists it.
-     */
     private static final List<VerdictRow> FAILURE_ROWS = List.of(
             when(
                             TriagedFailure.class,
@@ -103,14 +80,11 @@ public final class VerdictTable {
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
             // There is no base. If a patch is tested but its base is broken, a FailureWithoutBase replaces this result.
             otherwise(TriagedFailure.class).then(FAIL, "The kernel has failed, even if only once."),
-            // A litmus test is a short list of calls with expected outcomes. While it ran, one of the general checks
-            // (the oracles) has found a bug, such as a crash. That fails the test even if its outcomes are as expected.
+            // A general check (an oracle) has found a bug, such as a crash, even if the outcomes are as expected.
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
-            // Here a patch is tested, but its base does not build or boot.
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
             always(FixedFailure.class).then(PASS, "Only the base fails."));
 
-    /** Differences from the base. The option {@code --no-functional-change} claims that there are none. */
     private static final List<VerdictRow> BASE_COMPARISON_ROWS = List.of(
             // Suppose that a patch breaks zswap. All tests of zswap are then skipped, so only this row can fail.
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
@@ -125,10 +99,6 @@ public final class VerdictTable {
             always(IncompleteComparison.class)
                     .then(INCONCLUSIVE, "The claim of --no-functional-change was not checked."));
 
-    /**
-     * Differences between Linux and pagetwin's model. The known differences are listed as the model's "limits". A limit
-     * is stale if Linux no longer shows that difference.
-     */
     private static final List<VerdictRow> MODEL_COMPARISON_ROWS = List.of(
             when(
                             ModelComparison.class,
@@ -142,9 +112,7 @@ public final class VerdictTable {
                     .then(FAIL, "A stale limit could hide a later difference."),
             otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."));
 
-    /** Whether enough was tested. */
     private static final List<VerdictRow> EXTENT_ROWS = List.of(
-            // A search must judge at least MIN_TESTS tests. If it only replays saved files, one test is enough.
             when(
                             SearchExtent.class,
                             "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
@@ -153,21 +121,17 @@ public final class VerdictTable {
             when(SearchExtent.class, "over half of the programs ended early", SearchExtent::isMostlyAbandoned)
                     .then(INCONCLUSIVE, "Their remaining calls were not tested."),
             otherwise(SearchExtent.class).then(PASS, "The search found no new failure."),
-            // Every test was skipped. Changed lines may still have run while the kernel booted.
             always(OnlySkips.class).then(INCONCLUSIVE, "Lines that ran at boot do not make a test."),
-            // Among other things, the coverage gate requires that --fail-under percent of the changed lines have run.
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
             otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."));
 
-    /** The commands {@code replay} and {@code shrink}, which run a counterexample file. */
     private static final List<VerdictRow> REPLAY_ROWS = List.of(
             when(ReplayedFile.class, "every call ran as specified", file -> file.end() == ReplayEnd.COMPLETED)
                     .then(PASS, "The kernel does not show this bug."),
             when(ReplayedFile.class, "the kernel cannot run the file", file -> file.end() == ReplayEnd.NOT_APPLICABLE)
                     .then(SKIP, "The report names the obstacle."),
             otherwise(ReplayedFile.class).then(INCONCLUSIVE, "The program ended early."),
-            // The file records a value in which the base and the patched kernel differed.
             when(ReplayedChange.class, "the program ended early", ReplayedChange::endedEarly)
                     .then(INCONCLUSIVE, "The value was not read."),
             when(
@@ -176,27 +140,18 @@ public final class VerdictTable {
                             change -> change.differs() && change.noFunctionalChange())
                     .then(FAIL, "The series claims to change nothing."),
             otherwise(ReplayedChange.class).then(PASS, "The specification allows the value."),
-            // The file that was given to shrink does not fail.
             when(
                             NothingToShrink.class,
                             "every call ran as specified",
                             input -> input.replay().end() == ReplayEnd.COMPLETED)
                     .then(FAIL, "The file is no counterexample for this kernel."),
             otherwise(NothingToShrink.class).then(INCONCLUSIVE, "The file did not run to its end."),
-            // shrink has a program, shorter if possible, that fails when it runs from its first call. The only
-            // remaining question is whether that program could be saved in a file.
+            // The program fails from its first call. The only question left is whether it could be saved.
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."));
 
-    /**
-     * The user's C programs and the kernel's selftests. A problem is either a failure of the kernel, or a "complaint":
-     * a test case that fails or is newly skipped, or an abnormal ending. To confirm a problem, the program is started
-     * at several different times after the boot.
-     */
     private static final List<VerdictRow> USER_PROGRAM_ROWS = List.of(
-            // The base excuses a problem that it has too, provided that the program has run to its end with the patch.
-            // But it does not excuse a new test's complaint: that test may need the patch, and fail on any base.
             when(
                             ProgramProblem.class,
                             "the base has it, the program ended, and it is no complaint of a new test",
@@ -222,15 +177,14 @@ public final class VerdictTable {
                     .then(PASS, "The program ran without a new problem."),
             otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."));
 
-    /** Patch series that change locking or memory ordering. */
     private static final List<VerdictRow> SERIES_ROWS = List.of(
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
-            // QEMU cannot test changed memory barriers. The "last line" is that of the report, which warns the user.
+            // The "last line" is that of the report.
             always(ChangedOrdering.class)
                     .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
 
-    /** The whole table, in the order of the manual. */
+    /** In the order of the manual. */
     static final List<VerdictRow> ROWS = Stream.of(
                     GUEST_ROWS,
                     FAILURE_ROWS,
@@ -245,22 +199,17 @@ public final class VerdictTable {
 
     private VerdictTable() {}
 
-    /** Whether a user's program has used up its budget, or has stopped for another reason before it could exit. */
     private static boolean wasCutShort(ProgramEnd end) {
         boolean hasExitedOrWasKilled = end.run().hasEnded();
         return end.hasUsedUpBudget() || !hasExitedOrWasKilled;
     }
 
-    /** Returns the result of one observation. */
     public static TestResult judge(Evidence evidence) {
         VerdictRow row = VerdictRow.matching(ROWS, evidence);
         TestResult result = row.result(evidence.test(), evidence.message());
         return evidence.addDetails(result);
     }
 
-    /**
-     * Whether an observation would pass. The stages of a run call this method to decide whether more work is needed.
-     */
     public static boolean passes(Evidence evidence) {
         return VerdictRow.matching(ROWS, evidence).verdict() == PASS;
     }

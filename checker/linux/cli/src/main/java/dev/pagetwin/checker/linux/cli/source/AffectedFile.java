@@ -17,16 +17,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A C file of the kernel that a patch series affects, and that can run on pagetwin's model. The file is compiled with a
- * few real headers, {@code source.headers()}. All other headers are replaced by pagetwin's own <em>stubs</em>.
- *
- * @param tree the user's kernel tree, which may or may not have the series applied
- * @param baseDirectory an empty directory, in which {@link #compile} puts the unpatched files together
+ * A C file that a series affects, and that can run on the model. All headers but {@code source.headers()} are stubs.
+ * {@code tree} may or may not have the series applied. {@code baseDirectory} is empty, and gets the unpatched files.
  */
 public record AffectedFile(KernelSource source, Path tree, Series series, Path baseDirectory) {
     /**
-     * Compiles the file twice, with and without the series.
-     *
      * @throws IOException if the unpatched files cannot be copied
      * @throws SourceException if either version does not compile
      */
@@ -43,16 +38,13 @@ public record AffectedFile(KernelSource source, Path tree, Series series, Path b
             }
         }
         List<Path> files = source.files().stream().map(baseDirectory::resolve).toList();
-        // The lambda stands for applying the patch. The patched texts are known already, so it just returns them.
+        // The patched texts are known already, so the lambda that applies the patch just returns them.
         return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, _ -> patched));
     }
 
-    /** Writes a file of the tree to {@code copy}, as it is before the series. Writes nothing if it did not exist. */
     private void writeUnpatchedFile(String name, Path copy) throws IOException {
-        // resolveSibling(".") is the directory that will hold the copy.
         Files.createDirectories(copy.resolveSibling("."));
-        // series.base() holds only the files whose unpatched text differs from the user's tree. For any other file,
-        // the entry is null, and the file in the tree is the unpatched version.
+        // series.base() holds only the files whose unpatched text differs from the user's tree.
         Overlay.Entry unpatched = series.base().files().get(name);
         if (unpatched == null && Files.exists(tree.resolve(name))) {
             Files.copy(tree.resolve(name), copy);
@@ -61,10 +53,7 @@ public record AffectedFile(KernelSource source, Path tree, Series series, Path b
         }
     }
 
-    /**
-     * Returns the headers that the series changes and the file may use, but that {@link #compile} has replaced by
-     * stubs. The file may use any header of its architecture, and any header that it names in an {@code #include}.
-     */
+    /** The file may use any header of its architecture, and any that it names in an {@code #include}. */
     public List<String> changedHeadersWithStubs() {
         String code = textBeforeAndAfterSeries();
         // For arch/arm64/mm/contpte.c, this is arch/arm64/include/.
@@ -86,7 +75,6 @@ public record AffectedFile(KernelSource source, Path tree, Series series, Path b
         return before + after;
     }
 
-    /** Whether the code names a header, as {@code <linux/swap.h>} names {@code include/linux/swap.h}. */
     private static boolean hasIncludeOf(String code, String headerPath) {
         return code.contains("<" + headerPath.replaceFirst("^include/", "") + ">");
     }

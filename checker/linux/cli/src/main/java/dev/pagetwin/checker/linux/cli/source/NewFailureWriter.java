@@ -15,20 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Handles the failure that {@code explore} finds in C files of the kernel. A new failure is saved as a counterexample.
- * But if the files fail without the user's patch too, the result is INCONCLUSIVE: an exhaustive search ends at its
- * first failure, so it has not tested the patch.
- *
- * <p>Give this writer to the search, and then pass the search's result through {@link #finalResult}.
+ * Saves a new failure that {@code explore} finds in C files. A failure of the base is INCONCLUSIVE, since the search
+ * ends there and has not tested the patch. Pass the search's result through {@link #finalResult}.
  */
 public final class NewFailureWriter implements FailureWriter {
     private final SignaturePrefix signaturePrefix;
     private final RunContext context;
 
-    /** Stays empty, unless the search finds a failure that the unpatched files have too. */
     private final List<TestResult> inconclusive = new ArrayList<>();
 
-    /** Creates the writer for a search of {@code design}, the compiled C files. */
     public NewFailureWriter(SourceDesign design, RunContext context) {
         this.signaturePrefix = SignaturePrefix.of(design);
         this.context = context;
@@ -47,7 +42,6 @@ public final class NewFailureWriter implements FailureWriter {
         return signaturePrefix.addToSignatureOf(failure);
     }
 
-    /** Returns the search's own result, or INCONCLUSIVE if a failure of the unpatched files has ended the search. */
     public RunResult finalResult(RunResult ofSearch) {
         return inconclusive.isEmpty() ? ofSearch : new RunResult(inconclusive, List.of());
     }

@@ -13,21 +13,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Runs tests on patched C files, and blames the patch only for new failures. A failure that the unpatched files have
- * too is <em>inherited</em>. While the tests run, the design collects those in its {@link InheritedFailures}.
- *
- * <p>One run is not enough if the unpatched files leak memory. Suppose that a test leaks at step 5, with or without the
- * patch, and that the patch loses a tag at step 9. The test ends at its first failure, and never sees the lost tag. So
- * after an inherited leak, the tests run a second time with the leak checks off.
- *
- * @param design the compiled C files, which run on pagetwin's model
+ * Blames a patch of C files only for new failures, and not for inherited ones, which the base has too. A test ends at
+ * its first failure, so after an inherited leak the tests run again without leak checks.
  */
 record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext context) {
-    /**
-     * Returns the final result of the tests. If the report is not about a patch, that is just the tests' own result.
-     *
-     * @param tests runs the tests on the design that it is given
-     */
     RunResult runAndJudge(Function<SourceDesign, RunResult> tests) {
         RunResult result = tests.apply(design);
         if (!report.isOfPatchedFiles()) {
@@ -54,20 +43,15 @@ record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext co
     }
 
     /**
-     * If the patched files failed in a test in which the unpatched files fail at an earlier step, we cannot tell
-     * whether the patch is to blame. Returns one INCONCLUSIVE result that lists such failures, except those that the
-     * unpatched files had in another test. This is called only after an inherited leak.
+     * Where the base fails at an earlier step, we cannot tell whether the patch is to blame, unless the base had the
+     * same failure in another test. Called only after an inherited leak.
      */
     private static List<TestResult> undecidedResults(InheritedFailures inherited) {
         List<String> reasons = inherited.describeUndecidedFailures();
         return reasons.isEmpty() ? List.of() : List.of(ModelVerdicts.judge(new Gaps("leaks", reasons)));
     }
 
-    /**
-     * The number of lines that the inherited failures found so far will take in the summary.
-     *
-     * @param tested the design of the current run, which is a copy of {@link #design} in the second run
-     */
+    /** {@code tested} is a copy of {@link #design} in the second run. */
     int countAddedSummaryLines(SourceDesign tested) {
         Set<String> names = new TreeSet<>(inheritedNamesOf(design));
         names.addAll(inheritedNamesOf(tested));

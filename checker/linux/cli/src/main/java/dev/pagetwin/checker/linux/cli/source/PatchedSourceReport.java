@@ -15,22 +15,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * Builds the final result of testing patched C files. The search has ended at the first new failure, if there was one.
- * It has gone on past two other kinds of failure, and has marked both just as "known". This class tells them apart:
- *
- * <ul>
- *   <li>An <em>inherited</em> failure also occurs without the patch. Messages call the unpatched files "the base".
- *   <li>An <em>accepted</em> failure is listed in the user's {@code --baseline} file, by its <em>signature</em>: one
- *       line of text that identifies the failure. In that file, the signature has a {@link SignaturePrefix}.
- * </ul>
+ * Builds the final result for patched C files. The search marks two kinds of failure as "known", and this class tells
+ * them apart: inherited ones occur in the base too, and accepted ones are in {@code --baseline}.
  */
 final class PatchedSourceReport {
-    /** The test name under which accepted failures are reported. */
     private static final String RANDOM_TEST = "random test";
 
     private final SignaturePrefix prefix;
 
-    /** The prefixed signatures of the accepted failures found so far. Several search threads add to this set. */
+    /** Prefixed signatures. Several search threads add to this set. */
     private final Set<String> acceptedSignatures = new ConcurrentSkipListSet<>();
 
     PatchedSourceReport(SignaturePrefix prefix) {
@@ -41,7 +34,7 @@ final class PatchedSourceReport {
         return prefix.marksPatchedFiles();
     }
 
-    /** Returns whether the baseline file accepts a failure, and if so records it for the final result. Thread-safe. */
+    /** Thread-safe. */
     boolean recordIfAccepted(String signature, Baseline baseline) {
         String prefixed = prefix.addTo(signature);
         boolean isAccepted = baseline.accepts(prefixed);
@@ -51,12 +44,6 @@ final class PatchedSourceReport {
         return isAccepted;
     }
 
-    /**
-     * Returns the result of a search, with its "known" failures replaced by accepted and inherited failures.
-     *
-     * @param undecided INCONCLUSIVE results for failures that may or may not be the patch's fault
-     * @param inheritedNames the names of the inherited failures
-     */
     RunResult complete(RunResult search, List<TestResult> undecided, Set<String> inheritedNames) {
         List<TestResult> tests =
                 search.hasFailed() ? resultsWithNewFailure(search) : resultsWithoutNewFailure(search, undecided);
@@ -70,7 +57,6 @@ final class PatchedSourceReport {
         return new RunResult(tests, summary, conclusion, search.json(), search.html());
     }
 
-    /** The results of a search that ran to its end: its other tests, then all accepted and undecided failures. */
     private List<TestResult> resultsWithoutNewFailure(RunResult search, List<TestResult> undecided) {
         List<TestResult> tests = new ArrayList<>(search.tests());
         tests.removeIf(TestResult::isKnownFailure);
@@ -80,8 +66,8 @@ final class PatchedSourceReport {
     }
 
     /**
-     * The results of a search that a new failure has ended. {@link #acceptedSignatures} then depends on the timing of
-     * the threads. To keep the report repeatable, an accepted failure is listed only if the search has listed it.
+     * After a new failure, {@link #acceptedSignatures} depends on thread timing. To keep the report repeatable, an
+     * accepted failure is listed only if the search has listed it.
      */
     private List<TestResult> resultsWithNewFailure(RunResult search) {
         List<TestResult> tests = new ArrayList<>();
@@ -97,27 +83,22 @@ final class PatchedSourceReport {
         return tests;
     }
 
-    /** The result for an inherited failure. It is marked as known, so it does not fail the run. */
     private static TestResult inheritedFailure(String name) {
         return ModelVerdicts.judge(new KnownFailure("base", name));
     }
 
-    /**
-     * The result for an accepted failure. For now it is an ordinary FAIL. The command later looks up each signature in
-     * the baseline file, and only then marks this failure as accepted.
-     */
+    /** An ordinary FAIL for now: the command applies the baseline later. */
     private static TestResult acceptedFailure(String signature) {
         return ModelVerdicts.judge(new Diverged(RANDOM_TEST, signature)).withSignature(signature);
     }
 
-    /** The lines of the summary that name the inherited failures. */
     static List<String> summaryLinesOn(Set<String> inheritedNames) {
         return inheritedNames.isEmpty()
                 ? List.of()
                 : Wrap.words("set aside   ", "without the patch too: " + String.join("; ", inheritedNames));
     }
 
-    /** The text of the report's last line. An empty string selects the default text. */
+    /** An empty string selects the default text. */
     private static String conclusion(RunResult search, List<TestResult> tests, int inheritedCount) {
         Verdict verdict = RunResult.verdictOf(tests);
         if (verdict == Verdict.PASS && inheritedCount > 0) {

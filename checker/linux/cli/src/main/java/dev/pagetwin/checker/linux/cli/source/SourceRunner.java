@@ -13,16 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs {@code check} or {@code replay} on single C files of the kernel. The files have been compiled into a
- * <em>design</em>, an implementation that runs on pagetwin's model.
- *
- * <p>If the files are patched, only the patch is judged. A failure that the unpatched files have too is
- * <em>inherited</em>: the report names it, but it does not fail the run. {@link PatchJudge} takes care of that.
+ * Runs {@code check} or {@code replay} on single C files. If they are patched, {@link PatchJudge} judges only the
+ * patch.
  */
 public final class SourceRunner {
     private final SourceDesign design;
 
-    /** How strictly the design is compared with the specification. */
     private final Compare compare;
 
     private final RunContext context;
@@ -31,12 +27,10 @@ public final class SourceRunner {
 
     private List<String> reviewNotes = List.of();
 
-    /** Creates the runner for the files of {@code --source}. */
     public SourceRunner(SourceDesign design, Compare compare, RunContext context) {
         this(design, compare, context, SignaturePrefix.of(design));
     }
 
-    /** Creates a runner for patched files, whose failures have this prefix in the {@code --baseline} file. */
     public SourceRunner(SourceDesign design, Compare compare, RunContext context, SignaturePrefix prefix) {
         this.design = design;
         this.compare = compare;
@@ -45,17 +39,16 @@ public final class SourceRunner {
         this.judge = new PatchJudge(design, report, context);
     }
 
-    /** Replays counterexamples. A counterexample that fails on the unpatched files too is skipped. */
+    /** A counterexample that fails on the unpatched files too is skipped. */
     public RunResult replay(List<Path> files) {
         return judge.runAndJudge(tested -> new FileCheck(tested, compare, context).run(files));
     }
 
-    /** Runs a random search. It goes on past failures that are inherited, or that {@code --baseline} accepts. */
+    /** The search goes on past failures that are inherited, or that {@code --baseline} accepts. */
     public RunResult check(RandomCheck.Settings settings) {
         return judge.runAndJudge(tested -> searchAtRandom(tested, settings));
     }
 
-    /** @param tested {@link #design}, or the copy without leak checks that the judge uses for a second run */
     private RunResult searchAtRandom(SourceDesign tested, RandomCheck.Settings settings) {
         RandomCheck check = new RandomCheck(tested, compare, settings, context, found -> recordIfNotNew(tested, found));
         // The search limits the length of its summary, so tell it how many lines the report will add.
@@ -65,7 +58,6 @@ public final class SourceRunner {
         return result;
     }
 
-    /** If a failure is inherited, or accepted by {@code --baseline}, records it for the report and returns true. */
     private boolean recordIfNotNew(SourceDesign tested, RandomSearch.FailingRun found) {
         InheritedFailures inherited = tested.inheritedFailures();
         if (inherited != null
@@ -76,8 +68,8 @@ public final class SourceRunner {
     }
 
     /**
-     * Notes on the advisory rules that the code broke in the last {@link #check}. Breaking such a rule does not fail
-     * the check, but a person should review the code.
+     * The advisory rules that the last {@link #check} saw broken. They fail nothing, but a person should review the
+     * code.
      */
     public List<String> reviewNotes() {
         return reviewNotes;

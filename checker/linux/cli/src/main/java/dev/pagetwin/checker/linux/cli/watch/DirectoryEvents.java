@@ -18,11 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Reports the changes in a set of directories, through Java's {@code WatchService}, which uses inotify. Directories can
- * be added at any time. If a limit of inotify is reached, the methods throw a {@link BadInput} that names the sysctl to
- * raise.
- */
+/** Reports changes in directories. At a limit of inotify, throws a {@link BadInput} that names the sysctl to raise. */
 final class DirectoryEvents implements AutoCloseable {
     private final WatchService service;
 
@@ -34,10 +30,7 @@ final class DirectoryEvents implements AutoCloseable {
         }
     }
 
-    /**
-     * Watches a directory. If the directory is missing or unreadable, watches its nearest usable ancestor instead. The
-     * ancestor gets an event when the missing child is created.
-     */
+    /** For a missing or unreadable directory, watches the nearest usable ancestor, which sees its creation. */
     void watch(Path directory) {
         try {
             directory
@@ -57,10 +50,7 @@ final class DirectoryEvents implements AutoCloseable {
         }
     }
 
-    /**
-     * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each directory is listed
-     * after its watch has begun, so that no new file is missed.
-     */
+    /** Skips {@code .git}. Each directory is listed after its watch has begun, so that no new file is missed. */
     List<Path> watchAndListFilesBelow(Path directory) {
         watch(directory);
         List<Path> files = new ArrayList<>();
@@ -82,17 +72,12 @@ final class DirectoryEvents implements AutoCloseable {
                 : Stream.of(names).map(directory::resolve).toList();
     }
 
-    /**
-     * Returns the paths that have changed since the last call, with symbolic links to directories resolved. If a
-     * watched directory was deleted, or if inotify has dropped some of its events, the result includes the directory
-     * itself.
-     */
+    /** Resolves symbolic links to directories. Includes a directory itself if it was deleted, or lost events. */
     Set<Path> takeChangedPaths() {
         Set<Path> changed = new HashSet<>();
         for (WatchKey key = service.poll(); key != null; key = service.poll()) {
             Path directory = (Path) key.watchable();
             for (WatchEvent<?> event : key.pollEvents()) {
-                // An overflow event, which means that events were lost, names no file.
                 changed.add(event.context() instanceof Path name ? directory.resolve(name) : directory);
             }
             boolean directoryIsGone = !key.reset();

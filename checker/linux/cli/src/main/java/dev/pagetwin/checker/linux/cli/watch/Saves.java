@@ -12,32 +12,22 @@ import java.util.concurrent.locks.LockSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Detects saved files for {@code run --watch}, which runs tests again whenever the user saves a test or changes the
- * kernel.
- *
- * <p>{@link WatchedFiles} gives a <em>stamp</em> for each test, patch, config and kernel image: a string that changes
- * whenever the file is saved. This class compares the stamps with those of the last run. A kernel tree has too many
- * source files for that, so {@link TreeWatch} reports their changes instead.
+ * Detects saves for {@code run --watch}, by the stamps of {@link WatchedFiles} and, for a tree's sources, by
+ * {@link TreeWatch}.
  */
 final class Saves implements AutoCloseable {
-    /**
-     * How long the files must stay unchanged before a save is reported. One save may consist of several writes, and a
-     * git checkout of many.
-     */
+    /** A save is reported after this much quiet, since it may take several writes, and a git checkout many. */
     private static final Duration QUIET_PERIOD = Duration.ofMillis(100);
 
     private final WatchedFiles files;
 
-    /** Watches the sources of the kernel tree. Null without {@code --tree}. */
     private final @Nullable TreeWatch treeWatch;
 
     /** The stamps from before the last run, so that a save during a run is noticed afterwards. */
     private Stamps stampsOfLastRun = new Stamps(Map.of(), Map.of());
 
-    /** The tests that are new or changed, and the changed files of the kernel. */
     record Changes(List<Path> tests, SortedSet<Path> kernelFiles) {}
 
-    /** The stamp of each test, and of each file that the kernel is made from. */
     private record Stamps(Map<Path, String> tests, Map<Path, String> kernelFiles) {}
 
     Saves(Watch.Inputs inputs) {
@@ -46,20 +36,15 @@ final class Saves implements AutoCloseable {
         this.treeWatch = linux == null ? null : new TreeWatch(linux);
     }
 
-    /** Takes the first stamps. Only later changes count as saves. */
     void start() {
         stampsOfLastRun = takeStamps();
     }
 
-    /** All tests as of the last save. A directory among the inputs stands for the {@code .litmus} test files in it. */
     List<Path> tests() {
         return List.copyOf(stampsOfLastRun.tests().keySet());
     }
 
-    /**
-     * Waits until files have changed and then stayed the same for {@link #QUIET_PERIOD}. Returns null if the user
-     * interrupts.
-     */
+    /** Returns null if the user interrupts. */
     @Nullable
     Changes await(Stop stop) {
         SortedSet<Path> changedSources = new TreeSet<>();

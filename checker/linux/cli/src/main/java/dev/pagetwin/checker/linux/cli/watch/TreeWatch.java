@@ -12,26 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Notices changes of the sources in a kernel tree, so that {@code run --watch} can run its tests again. A tree has too
- * many files to check them all after each inotify event. So this class simply reports the paths that the events name.
- */
+/** Reports the sources that inotify's events name, since a kernel tree has too many files to check them all. */
 final class TreeWatch implements AutoCloseable {
-    /**
-     * Matches the paths that a kernel build may read. All other files are ignored. That matters because pagetwin may
-     * write a report into the tree: if the report counted as a change, each run would start another run.
-     */
+    /** The paths that a build may read. If a report in the tree counted as a change, each run would start another. */
     private static final Pattern SOURCE = Pattern.compile(String.join(
             "|",
-            ".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)", // sources, by their suffix
+            ".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)",
             ".*_shipped", // pre-generated sources
-            "(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*", // the files that control the build
+            "(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*",
             "(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*")); // scripts without a suffix
 
     private final Path tree;
     private final DirectoryEvents events = new DirectoryEvents();
 
-    /** Starts to watch. Throws {@link BadInput} if there is no such tree, or inotify has too few watches for it. */
+    /** Throws {@link BadInput} if there is no such tree, or inotify has too few watches for it. */
     TreeWatch(Path given) {
         try {
             tree = given.toRealPath();
@@ -46,10 +40,7 @@ final class TreeWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the files that git writes when HEAD moves. The caller must watch them too, because a commit changes the
-     * patch series under test even though no source file changes.
-     */
+    /** The files that git writes when HEAD moves. Watch them too: a commit changes the series, but no source. */
     List<Path> headFiles() {
         Path git = tree.resolve(".git");
         if (Files.isRegularFile(git)) {
@@ -61,7 +52,6 @@ final class TreeWatch implements AutoCloseable {
         return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
     }
 
-    /** Returns the sources that have changed since the last call, relative to the tree. */
     List<Path> takeChangedSources() {
         List<Path> changed = new ArrayList<>();
         for (Path path : events.takeChangedPaths()) {
@@ -69,7 +59,6 @@ final class TreeWatch implements AutoCloseable {
                 continue;
             }
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-                // The directory may be new, so start to watch it, and count all its files as changed.
                 changed.addAll(events.watchAndListFilesBelow(path));
             } else {
                 changed.add(path);

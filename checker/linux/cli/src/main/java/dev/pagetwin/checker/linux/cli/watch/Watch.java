@@ -16,19 +16,10 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The loop of {@code run --watch}: runs the tests, waits for the user to save a file, and runs tests again, until
- * Ctrl-C. If the user saves a test, that test runs again. If a file of the kernel changes, the kernel is loaded again
- * and all tests run. {@link Saves} detects the changes.
- */
+/** The loop of {@code run --watch}. A saved test runs again. After a change of the kernel, all tests do. */
 public final class Watch {
     /**
-     * The files to follow.
-     *
-     * @param tests the arguments of {@code run}
-     * @param tree the source tree of {@code --tree}, or null
-     * @param kernelFiles with a tree, the config and the patch series; without a tree, the kernel images, packages and
-     *     build directories
+     * {@code kernelFiles} are the config and the series or, without a tree, the images, packages and build directories.
      */
     public record Inputs(List<Path> tests, @Nullable Path tree, List<Path> kernelFiles) {}
 
@@ -36,15 +27,11 @@ public final class Watch {
     private final ToIntFunction<List<Path>> runTests;
     private final Runnable closeKernel;
 
-    /** The tests whose last run did not pass as a whole. Its exit code does not tell which of them is the cause. */
+    /** The tests of a run that did not pass, whose exit code does not tell which of them is the cause. */
     private final Set<Path> unsettledTests = new HashSet<>();
 
     private int exitCode = ExitCode.INCONCLUSIVE;
 
-    /**
-     * @param runTests runs tests, prints their report, and returns its exit code
-     * @param closeKernel makes the next run read the kernel's files again
-     */
     public Watch(Command command, ToIntFunction<List<Path>> runTests, Runnable closeKernel) {
         this.command = command;
         this.runTests = runTests;
@@ -52,14 +39,13 @@ public final class Watch {
     }
 
     /**
-     * Watches until the command is stopped, and returns the exit code of the last run.
+     * Returns the exit code of the last run.
      *
      * @throws BadInput if an input cannot be watched
      */
     public int follow(Inputs inputs) {
         inputs.tests().forEach(Watch::rejectStream);
         inputs.kernelFiles().forEach(Watch::rejectStream);
-        // From now on, Ctrl-C only sets command.stop(), which the loop below polls.
         command.stopGracefullyOnSignal();
         try (Saves saves = new Saves(inputs)) {
             saves.start();
@@ -86,9 +72,8 @@ public final class Watch {
     }
 
     /**
-     * Runs the tests that a save affects. If another test may still fail, all tests follow, so that the exit code and
-     * the reports have that failure. These are two separate runs, because a test that does not build ends a whole run
-     * with an error, and would hide the result of the test that the user has just saved.
+     * If another test may still fail, all tests follow, so that the exit code and the reports have that failure. That
+     * is a second run, since a test that does not build would end the first and hide the saved test's result.
      */
     private void runAfterSave(Saves.Changes changes, List<Path> arguments, List<Path> allTests) {
         List<Path> saved = changes.tests();
@@ -109,15 +94,9 @@ public final class Watch {
         runArguments(arguments, allTests);
     }
 
-    /**
-     * Runs tests, and records the exit code. An error that would normally end the command is only printed.
-     *
-     * @param arguments the files and directories to run
-     * @param tests {@code arguments}, with each directory replaced by its tests
-     */
+    /** Only prints an error that would normally end the command. */
     private void runArguments(List<Path> arguments, List<Path> tests) {
-        // The run adds a message to this shared list if it cannot write an output file. pagetwin normally prints the
-        // list at exit. In watch mode, we print and clear it after each run.
+        // Write errors are normally printed at exit. Here they are printed and cleared after each run.
         List<String> errors = command.root().outputErrors();
         try {
             int code = runTests.applyAsInt(arguments);

@@ -17,15 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Knows which files {@code run --watch} depends on, and takes a <em>stamp</em> of each: its inode, size and change
- * time. Every save changes the stamp, whether the editor writes in place or renames a copy. Taking stamps also puts
- * inotify watches on the files' directories, so that {@link #pollForChanges} can say when to take them again.
+ * Stamps the files of {@code run --watch} with inode, size and change time, which every save changes, in place or by
+ * rename. Stamping also watches their directories, for {@link #pollForChanges}.
  */
 final class WatchedFiles implements AutoCloseable {
-    /**
-     * Matches the files that count in a directory of patches: quilt's {@code series} file, and patches whose names do
-     * not begin with a dot. Other files are ignored, since pagetwin may write its own output there.
-     */
+    /** In a directory of patches, other files are ignored, since pagetwin may write its own output there. */
     private static final Pattern PATCH_FILE_NAME = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
     private final Watch.Inputs inputs;
@@ -35,20 +31,18 @@ final class WatchedFiles implements AutoCloseable {
         this.inputs = inputs;
     }
 
-    /** Empties inotify's queue. Returns whether anything has happened in a watched directory since the last call. */
+    /** Whether anything has happened in a watched directory since the last call. */
     boolean pollForChanges() {
         return !events.takeChangedPaths().isEmpty();
     }
 
-    /** Returns the stamp of each test, in the order of the command line. */
     Map<Path, String> stampTests() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : expandTestArgument(CexFiles.resolveArgument(argument))) {
                 String stamp =
                         sourceFilesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
-                // An empty stamp means that the test's files are missing, and the test is then left out. A missing
-                // kernel selftest is kept, because the patch series may create it.
+                // An empty stamp means a missing test. A missing selftest is kept, because the series may create it.
                 boolean isSelftest = inputs.tree() != null && test.normalize().startsWith(UserProgram.SELFTESTS);
                 if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
@@ -58,7 +52,6 @@ final class WatchedFiles implements AutoCloseable {
         return tests;
     }
 
-    /** The tests that an argument names: itself, or for a directory its litmus tests. */
     private List<Path> expandTestArgument(Path argument) {
         if (!Files.isDirectory(argument)) {
             return List.of(argument);
@@ -72,11 +65,8 @@ final class WatchedFiles implements AutoCloseable {
     }
 
     /**
-     * Returns the files that a test is made from. For a C file, these include its local headers, and for a kernel
-     * selftest, its C source.
-     *
-     * @param test an argument of {@code run}. Despite its type, this may be a whole command line, such as
-     *     {@code "./stress --pages 4"}, of which only the program and the C files after it count
+     * Includes local headers and a selftest's source. {@code test} may be a command line, such as {@code ./stress
+     * --pages 4}.
      */
     private static List<Path> sourceFilesOf(Path test) {
         List<Path> files = new ArrayList<>();
@@ -91,11 +81,6 @@ final class WatchedFiles implements AutoCloseable {
         return files;
     }
 
-    /**
-     * Returns the stamps of the patches, configs and images that the kernel is made from.
-     *
-     * @param gitHeadFiles the files that say which commit the tree has checked out. They are stamped too
-     */
     Map<Path, String> stampKernelFiles(List<Path> gitHeadFiles) {
         List<Path> files = new ArrayList<>(gitHeadFiles);
         inputs.kernelFiles().forEach(argument -> files.addAll(expandKernelArgument(argument)));
@@ -104,7 +89,6 @@ final class WatchedFiles implements AutoCloseable {
         return stamps;
     }
 
-    /** The files that a value of {@code --kernel}, {@code --patch} or {@code --config} stands for. */
     private List<Path> expandKernelArgument(Path argument) {
         // A file named "series" is quilt's list of the patches that lie beside it.
         if (argument.endsWith("series") && Files.isRegularFile(argument)) {
@@ -113,7 +97,7 @@ final class WatchedFiles implements AutoCloseable {
         if (!Files.isDirectory(argument)) {
             return List.of(argument);
         }
-        // With --tree, a directory holds patches. Without it, it is a build directory, in which only the image counts.
+        // With --tree, a directory holds patches. Otherwise it is a build directory, in which only the image counts.
         return inputs.tree() != null
                 ? patchesBelow(argument)
                 : List.of(argument.resolve(BuiltKernel.IMAGE_IN_BUILD_TREE));
@@ -125,7 +109,7 @@ final class WatchedFiles implements AutoCloseable {
                 .toList();
     }
 
-    /** Watches a file and, if it is a link, its target. Returns its stamp, which is empty if there is no file. */
+    /** Watches a link's target too. The stamp is empty if there is no file. */
     private String watchAndStamp(Path file) {
         events.watch(Directories.parent(file));
         try {

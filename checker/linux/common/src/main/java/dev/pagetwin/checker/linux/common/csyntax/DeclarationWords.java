@@ -7,22 +7,17 @@ import java.util.Set;
 final class DeclarationWords {
     private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
 
-    /** The attributes that may follow a variable's name. */
     private static final String VARIABLE_ATTRIBUTES =
             "__+(read_mostly|ro_after_init|.*init(data|const)|.*aligned.*|.*used|packed)";
 
     private DeclarationWords() {}
 
-    /** Whether the words are a prototype, an extern variable, or a forward declaration such as "struct page;". */
     static boolean onlyDeclares(List<String> words) {
         boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
         return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
     }
 
-    /**
-     * The name that a definition defines. For a typedef, that is its last name. Otherwise it is the last name before an
-     * initialiser, an array size, a body or a closing parenthesis. {@link #VARIABLE_ATTRIBUTES} are skipped.
-     */
+    /** A typedef's last name, or else the last before an initialiser, array size, body or closing parenthesis. */
     static String definedName(List<String> words) {
         boolean isTypedef = words.contains("typedef");
         String name = "";
@@ -37,10 +32,7 @@ final class DeclarationWords {
         return name;
     }
 
-    /**
-     * Finds the function's name in the words of a signature: the first name that is followed by a parenthesis.
-     * Annotations such as {@code __printf(1, 2)}, and names right after an opening parenthesis, are skipped.
-     */
+    /** The first name before a parenthesis, apart from annotations and names right after an opening parenthesis. */
     static String functionName(List<String> words) {
         for (int i = 0; i + 1 < words.size(); i++) {
             boolean nested = i > 0 && words.get(i - 1).equals("(");

@@ -5,31 +5,24 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/**
- * A preprocessor conditional, from {@code #if} to {@code #endif}. Its arms are the {@code #if} part and each
- * {@code #elif} and {@code #else} part, in their order.
- */
+/** A preprocessor conditional, from {@code #if} to {@code #endif}. */
 public record IfSection(List<Arm> arms) {
     /**
-     * One arm: a directive, and the code that it controls.
-     *
-     * @param last the line of the directive that ends the arm; {@link Integer#MAX_VALUE} if the {@code #endif} is
-     *     missing
+     * {@code last} is the line of the directive that ends the arm, or {@link Integer#MAX_VALUE} if the {@code #endif}
+     * is missing.
      */
     public record Arm(Unit directive, int last) {
-        /** The line of the arm's own directive. */
         public int first() {
             return directive.first();
         }
 
-        /** Whether code inserted just before this line would be inside the arm. */
         public boolean containsInsertionBefore(int line) {
             return first() < line && line <= last;
         }
 
         /**
-         * Returns the tokens of the arm's condition, rewritten as the expression of an {@code #if}. For example,
-         * {@code #ifndef X} gives {@code ! defined X}, and {@code #else} gives {@code 1}.
+         * The condition as that of an {@code #if}: {@code #ifndef X} gives {@code ! defined X}, and {@code #else} gives
+         * {@code 1}.
          */
         public List<String> condition() {
             // A directive's tokens are "#", its keyword, its operands, and an end-of-line marker.
@@ -51,16 +44,14 @@ public record IfSection(List<Arm> arms) {
         }
     }
 
-    /** Returns all conditionals of a file, ordered by their first lines. */
     public static List<IfSection> in(SourceFile file) {
-        // A section is collected as the list of its directives. The stack has the sections whose #endif is yet to come.
         List<List<Unit>> sections = new ArrayList<>();
         Deque<List<Unit>> openSections = new ArrayDeque<>();
         for (Unit unit : file.units()) {
             if (unit.kind() != Unit.Kind.IF_DIRECTIVE) {
                 continue;
             }
-            // #if, #ifdef and #ifndef begin a section. So does a stray #else, #elif or #endif that has no #if.
+            // A stray #else, #elif or #endif begins a section too.
             if (keywordOf(unit).startsWith("if") || openSections.isEmpty()) {
                 List<Unit> section = new ArrayList<>();
                 openSections.push(section);
@@ -87,7 +78,6 @@ public record IfSection(List<Arm> arms) {
         return keywordOf(directive).equals("endif");
     }
 
-    /** The token after the {@code #}, such as {@code ifdef}. */
     private static String keywordOf(Unit directive) {
         return directive.words().get(1);
     }

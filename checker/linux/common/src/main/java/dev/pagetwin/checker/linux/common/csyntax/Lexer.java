@@ -4,17 +4,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: if a literal or a
- * comment is never closed, its opening character counts as punctuation. Moving to the next token allocates nothing,
- * because the lexer must read megabytes of text for each object file of a kernel.
+ * A cursor over the tokens of C or assembly. It accepts any text: the start of an unclosed literal or comment is
+ * punctuation. It allocates nothing per token, because it reads megabytes for each object file.
  */
 public final class Lexer {
     public enum Kind {
-        /** An identifier, a keyword or a number. */
         WORD,
         /** A string or character literal, with its quotes. */
         LITERAL,
-        /** Any other token, such as an operator. A compound assignment is two tokens, such as {@code + =}. */
+        /** A compound assignment is two tokens, such as {@code + =}. */
         PUNCTUATION,
         COMMENT,
         /** The end of a line, unless a backslash precedes it. */
@@ -34,7 +32,6 @@ public final class Lexer {
     private int start;
     private int end;
 
-    /** Starts before the first token. */
     public Lexer(String source) {
         this.source = source;
         this.chars = source.toCharArray();
@@ -55,14 +52,12 @@ public final class Lexer {
         return new String(text);
     }
 
-    /** Moves to the next token, and returns whether there is one. */
     public boolean next() {
         start = skipSpace(end);
         if (start == chars.length) {
             return false;
         }
         char first = chars[start];
-        // Assume one character of punctuation. The cases below change that.
         kind = Kind.PUNCTUATION;
         end = start + 1;
         if (isWordPart(first)) {
@@ -84,7 +79,6 @@ public final class Lexer {
         return kind;
     }
 
-    /** The offset of the token's first character. */
     public int start() {
         return start;
     }
@@ -100,9 +94,8 @@ public final class Lexer {
     }
 
     /**
-     * Merges a run of characters into one token, if the current token begins with one of {@code characters}. The token
-     * then grows as long as the next character is also in {@code characters}. For example, with {@code "+="} the token
-     * {@code +} in {@code a += b} becomes {@code +=}.
+     * Merges a run of {@code characters} into the current token: with {@code "+="}, the {@code +} in {@code a += b}
+     * becomes {@code +=}.
      */
     public void joinAdjacent(String characters) {
         if (characters.indexOf(chars[start]) < 0) {
@@ -154,7 +147,6 @@ public final class Lexer {
         return at;
     }
 
-    /** Extends the token to its closing quote. If the line has none, the token stays one punctuation character. */
     private void readLiteral(char quote) {
         for (int at = start + 1; at < chars.length; at++) {
             char c = chars[at];
@@ -165,7 +157,7 @@ public final class Lexer {
             } else if (c == '\n') {
                 return;
             } else if (c == '\\') {
-                at++; // skip the escaped character
+                at++;
             }
         }
     }

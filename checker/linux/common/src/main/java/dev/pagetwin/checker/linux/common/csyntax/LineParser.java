@@ -8,18 +8,16 @@ final class LineParser {
     /** The assembler macro that is being defined, or empty. */
     private String macro = "";
 
-    /** Classifies a preprocessor line, whose first token is {@code #}. */
     static Unit directive(List<Token> line) {
         String word = line.get(1).text();
         if (word.equals("define")) {
             return Unit.of(Kind.DEFINITION, line.get(2).text(), /* depth= */ 0, line);
         }
-        // Matches if, ifdef, ifndef, elif, else and endif.
         boolean isConditional = word.matches("if.*|el.*|endif");
         return Unit.of(isConditional ? Kind.IF_DIRECTIVE : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
     }
 
-    /** Classifies a line of assembly. Each line of an assembler macro counts as a definition of that macro. */
+    /** Each line of an assembler macro counts as a definition of that macro. */
     Unit assemblyLine(List<Token> line) {
         // The dot of an assembler directive is a token of its own.
         String start = line.get(0).text() + line.get(1).text();
@@ -27,7 +25,6 @@ final class LineParser {
             macro = line.get(2).text();
         }
         boolean definesConstant = start.matches("\\.(equ|set)") && macro.isEmpty();
-        // The constant or macro that this line defines; empty if it defines nothing.
         String name = definesConstant ? line.get(2).text() : macro;
         if (start.equals(".endm")) {
             macro = "";
@@ -39,8 +36,7 @@ final class LineParser {
         if (line.get(line.size() - 2).text().equals(":")) {
             return Unit.of(Kind.LABEL, /* name= */ "", /* depth= */ 1, line);
         }
-        // Assembler directives and the SYM_ and EXPORT_ macros are declarations. There are two exceptions: .inst is an
-        // instruction, and .L starts a local label.
+        // Directives and the SYM_ and EXPORT_ macros declare. But .inst is an instruction, and .L a local label.
         boolean declares = start.matches("(\\.(?!inst|L)|SYM_|EXPORT_).*");
         return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, /* name= */ "", /* depth= */ 1, line);
     }

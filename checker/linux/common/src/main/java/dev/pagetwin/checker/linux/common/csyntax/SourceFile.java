@@ -11,17 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/**
- * A C or assembly file, parsed without preprocessing. It is available at three levels: as {@link Token}s, as
- * {@link Unit}s (statements, declarations, directives and braces), and as functions. A <em>word</em> is the text of a
- * token, and lines count from 1.
- */
+/** A C or assembly file, parsed without preprocessing. A word is the text of a token. Lines count from 1. */
 public record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
     private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
 
     public static SourceFile of(String path, String text) {
-        // A .h file can be assembly too. We assume so if it has a ".macro", and no line begins with the opening brace
-        // of a C function.
+        // A .h file is assembly if it has a ".macro", and no line begins with a function's opening brace.
         boolean isAssemblyHeader = ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
         boolean assembly = path.endsWith(".S") || isAssemblyHeader;
         List<Token> tokens = Token.scan(text, assembly);
@@ -47,13 +42,11 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return functions;
     }
 
-    /** Whether a unit is the closing brace of a function's body, which has nesting depth 1. */
     private static boolean closesFunction(Unit unit) {
         return unit.is(Unit.Kind.CLOSE) && unit.depth() == 1;
     }
 
     /**
-     * Returns the name of the function that begins with this unit. The name may be the first argument of a macro:
      * {@code SYM_FUNC_START(copy_page)} gives {@code copy_page}, and {@code SYSCALL_DEFINE1(brk, ...)} gives
      * {@code sys_brk}.
      */
@@ -66,23 +59,19 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return isCFunction ? firstUnit.name() : firstArgument;
     }
 
-    /** The word after the first "(". Without a "(" it is the first word, and if the "(" comes last, the "(" itself. */
     private static String wordAfterParenthesis(List<String> words) {
         int afterParenthesis = words.indexOf("(") + 1;
         return words.get(Math.min(afterParenthesis, words.size() - 1));
     }
 
-    /**
-     * Returns the words of a function, followed by the words of the macros that the function uses. Only a
-     * {@code #define} in this file counts. The result does not depend on comments or layout.
-     */
+    /** The words of a function, and then those of this file's macros that it uses. Comments and layout do not count. */
     public List<String> wordsWithMacros(SourceFunction function) {
         Map<String, List<Unit>> macrosNotYetAdded = units.stream()
                 .filter(SourceFile::definesMacro)
                 .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
         List<String> words = new ArrayList<>();
         function.units().forEach(unit -> words.addAll(unit.words()));
-        // The list grows during this loop, so a macro that is used by another macro is added too. Each is added once.
+        // The list grows during this loop, so a macro that another macro uses is added too.
         for (int i = 0; i < words.size(); i++) {
             List<Unit> definitions = macrosNotYetAdded.remove(words.get(i));
             if (definitions != null) {
@@ -108,7 +97,6 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return path.matches(".*\\.[chS]") && !path.contains(".lds.");
     }
 
-    /** The words on the lines {@code first} to {@code last}. */
     public List<String> words(int first, int last) {
         return tokens.stream()
                 .dropWhile(token -> token.line() < first)
@@ -121,20 +109,15 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return words(1, Integer.MAX_VALUE);
     }
 
-    /** The indexes of the units on these lines. */
     public IntStream unitIndexesOnLines(int first, int last) {
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
-    /** Whether these lines have no code that runs, but only braces, labels, declarations and the like. */
     public boolean hasOnlyStructuralUnits(int first, int last) {
         return unitIndexesOnLines(first, last).allMatch(i -> units.get(i).isStructural());
     }
 
-    /**
-     * Returns the units of the C function that contains the unit at {@code index}, from the signature to the closing
-     * brace. Returns an empty list if that unit is outside any function.
-     */
+    /** Empty if the unit is outside any function. */
     public List<Unit> functionAroundUnit(int index) {
         int start = index;
         while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
@@ -152,10 +135,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return List.of();
     }
 
-    /**
-     * Finds the static functions whose names do not occur in {@code other}, another version of this file. Maps each
-     * name to the words of the function's body.
-     */
+    /** The words of each static function's body, by name, if that name does not occur in the version {@code other}. */
     public Map<String, List<String>> functionsMissingFrom(SourceFile other) {
         Set<String> wordsOfOther = new HashSet<>(other.words());
         Map<String, List<String>> bodies = new HashMap<>();
@@ -165,7 +145,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
                     && unit.words().contains("static")
                     && !wordsOfOther.contains(unit.name())) {
                 List<String> body = functionAroundUnit(i).stream()
-                        .skip(1) // the signature
+                        .skip(1)
                         .flatMap(bodyUnit -> bodyUnit.words().stream())
                         .toList();
                 bodies.put(unit.name(), body);

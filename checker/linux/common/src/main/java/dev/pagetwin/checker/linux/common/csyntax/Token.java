@@ -4,12 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A token of C or assembly. A directive and a line of assembly end with the extra token {@link #END}.
- *
- * @param line its line, from 1
- * @param end the offset after its last character
- * @param directive whether it is part of a preprocessor directive
- * @param firstColumn whether it starts at the left margin
+ * A token of C or assembly. A directive and a line of assembly end with the extra token {@link #END}. {@code line}
+ * counts from 1, and {@code end} is the offset after the last character.
  */
 public record Token(String text, int line, int end, boolean directive, boolean firstColumn) {
     static final String END = "\n";

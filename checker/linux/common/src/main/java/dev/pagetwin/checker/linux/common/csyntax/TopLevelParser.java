@@ -4,7 +4,6 @@ import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes the {@link Unit}s of a C declaration or definition that stands outside any function. */
 final class TopLevelParser {
     private TopLevelParser() {}
 
@@ -30,12 +29,10 @@ final class TopLevelParser {
         return List.of(definition(DeclarationWords.definedName(words), tokens));
     }
 
-    /** Returns a definition for each enumerator of an enum, whose opening brace is at the index {@code brace}. */
     private static List<Unit> enumerators(List<Token> tokens, int brace) {
         List<Unit> enumerators = new ArrayList<>();
         int start = brace + 1;
         for (int i = start; i < tokens.size(); i++) {
-            // A comma or the closing brace ends the enumerator that begins at "start".
             if (",}".contains(tokens.get(i).text())) {
                 String name = tokens.get(start).text();
                 if (Token.isName(name)) {

@@ -6,17 +6,12 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * One piece of a C or assembly file: a statement, a declaration, a directive, the head of a branch or loop, a label or
- * a brace. For example, <code>if (a) { b(); }</code> is four units: {@code if (a)}, the two braces, and {@code b();}. A
- * unit may span several lines.
+ * One piece of a C or assembly file. {@code if (a)}, each brace and {@code b();} are a unit each. {@code first} and
+ * {@code last} are lines, and {@code end} is the offset after the last character. {@code name} is what it defines, or
+ * empty.
  *
- * @param name the name that it defines; empty if it defines none
- * @param first its first line
- * @param last its last line
- * @param end the offset after its last character
  * @param depth the number of blocks around it. The body of a branch or loop is a block even if it has no braces. A
  *     brace has the same depth as the statements that it encloses. A preprocessor directive always has depth 0
- * @param words the texts of its tokens
  */
 public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
     /** Matches the words of a declaration without a value, such as {@code struct page * page ;}. */
@@ -29,12 +24,9 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         /** The head of a function, before its body. */
         SIGNATURE,
         STATEMENT,
-        /** The head of a branch or loop. */
         CONTROL,
         LABEL,
-        /** The opening brace of a block. */
         OPEN,
-        /** The closing brace of a block. */
         CLOSE,
         /** The definition of a macro or, outside any function, of a variable, a type or an enumerator. */
         DEFINITION,
@@ -55,7 +47,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
                 tokens.stream().map(Token::text).toList());
     }
 
-    /** Whether part of this unit is on the lines {@code from} to {@code to}. False if that range is empty. */
+    /** False if that range is empty. */
     public boolean overlaps(int from, int to) {
         return from <= to && first <= to && from <= last;
     }
@@ -69,8 +61,8 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
     }
 
     /**
-     * Returns the identifiers and keywords among these words. A struct member gets a leading dot, and the name before
-     * it is left out. For example, {@code x = a->b} gives {@code x} and {@code .b}.
+     * The identifiers and keywords. A member gets a dot, and replaces its owner: {@code x = a->b} gives {@code x} and
+     * {@code .b}.
      */
     public static Set<String> names(List<String> words) {
         Set<String> names = new HashSet<>();
@@ -87,7 +79,6 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return 0 <= index && index < words.size() && words.get(index).matches("\\.|->");
     }
 
-    /** Whether this is a statement without any effect, such as {@code (void)0;}. */
     public boolean doesNothing() {
         return kind == Kind.STATEMENT
                 && EMPTY_STATEMENT.matcher(String.join(" ", words)).matches();

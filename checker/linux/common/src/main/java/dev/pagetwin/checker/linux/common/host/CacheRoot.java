@@ -5,12 +5,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Locates the directory that holds downloads and build results. */
 public final class CacheRoot {
     private CacheRoot() {}
 
     /**
-     * The current user's cache, as an absolute path. It need not exist yet.
+     * An absolute path, which need not exist yet.
      *
      * @throws SetupException if the environment names no cache, and the home directory is not an absolute path
      */
@@ -18,17 +17,13 @@ public final class CacheRoot {
         return standard(System.getenv(), userHome().toString()).toAbsolutePath().normalize();
     }
 
-    /** The home directory. Prefers HOME, since Java's {@code user.home} is {@code ?} for a uid with no passwd entry. */
+    /** Prefers HOME, since Java's {@code user.home} is {@code ?} for a uid with no passwd entry. */
     static Path userHome() {
         String home = System.getenv().getOrDefault("HOME", "");
         return Path.of(home.isEmpty() ? System.getProperty("user.home", "") : home);
     }
 
-    /**
-     * The cache for the given environment variables and home directory.
-     *
-     * @throws SetupException if the environment names no cache, and the home directory is not an absolute path
-     */
+    /** @throws SetupException if the environment names no cache, and the home directory is not an absolute path */
     public static Path standard(Map<String, String> environment, String home) {
         Function<String, String> value = name -> environment.getOrDefault(name, "");
         if (!value.apply("PAGETWIN_KERNEL_CACHE").isEmpty()) {

@@ -12,20 +12,15 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Detects damage to cached files, such as a kernel image that a full disk or a crash has cut short. The checksums are
- * kept in a list with one line {@code SIZE:CRC PATH} for each file. Its last line is {@code end}, which shows that the
- * list itself is complete.
+ * Detects cached files that a full disk or a crash has damaged. The list has a line {@code SIZE:CRC PATH} for each
+ * file, and then {@code end}, which shows that it is complete itself.
  */
 public final class Checksums {
     private static final String END = "end";
 
     private Checksums() {}
 
-    /**
-     * Writes the checksum list for a file, or for all files that are now below a directory.
-     *
-     * @throws IOException if a file cannot be read, or the checksums cannot be written
-     */
+    /** @throws IOException if a file cannot be read, or the checksums cannot be written */
     public static void record(Path path) throws IOException {
         Path list = listFileOf(path);
         Files.deleteIfExists(list);
@@ -38,7 +33,6 @@ public final class Checksums {
         Files.write(list, lines);
     }
 
-    /** Whether this path has a complete checksum list, and each file on the list still has its checksum. */
     public static boolean intact(Path path) {
         Path list = listFileOf(path);
         try {
@@ -62,14 +56,12 @@ public final class Checksums {
         }
     }
 
-    /** Where the checksum list is kept: inside a directory, or beside a single file. */
     private static Path listFileOf(Path path) {
         return Files.isDirectory(path)
                 ? path.resolve("checksums")
                 : path.resolveSibling(Directories.name(path) + ".checksums");
     }
 
-    /** Returns {@code SIZE:CRC} for a file. */
     private static String checksumOf(Path file) throws IOException {
         CRC32C sum = new CRC32C();
         try (InputStream in = Files.newInputStream(file)) {

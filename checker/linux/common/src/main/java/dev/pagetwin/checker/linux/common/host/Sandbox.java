@@ -10,19 +10,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Confines a program with the Linux sandboxing tool bubblewrap. The program sees the system's programs and libraries,
- * an empty {@code /tmp}, and the paths in {@code readable} and {@code writable}. It has no network, no home directory
- * and no capabilities. It cannot see the user's processes, and inherits only a few environment variables. CPU time,
- * memory and disk space are not limited.
- *
- * @param bubblewrap the path of {@code bwrap}, or the empty string to run programs unconfined
+ * Confines a program with bubblewrap. It sees the system's programs and libraries, an empty {@code /tmp},
+ * {@code readable}, {@code writable} and a few environment variables, but no network, home, capabilities or user's
+ * processes. CPU time, memory and disk are not limited. An empty {@code bubblewrap} runs programs unconfined.
  */
 public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writable) {
     public static final Sandbox NONE = of("");
 
     /**
-     * The fixed options for bubblewrap. With {@code --as-pid-1}, all the program's children die when it ends, and its
-     * CPU time is accounted to pagetwin.
+     * With {@code --as-pid-1}, all the program's children die when it ends, and its CPU time is accounted to pagetwin.
      */
     private static final List<String> ISOLATION_OPTIONS = words(
             "--unshare-all --as-pid-1 --die-with-parent --new-session --cap-drop ALL --dev /dev --proc /proc --tmpfs /tmp");
@@ -31,9 +27,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
             words("/usr /bin /sbin /lib /lib32 /lib64 /nix/store /etc/alternatives /etc/ld.so.cache");
 
     /**
-     * The directories that an installed program needs, relative to its installation prefix. For example,
-     * {@code ~/.local/bin/qemu} needs {@code ~/.local/lib}. The rest of the prefix stays hidden, because it may hold
-     * private files.
+     * For example, {@code ~/.local/bin/qemu} needs {@code ~/.local/lib}. The rest of a prefix may hold private files.
      */
     private static final List<String> PREFIX_DIRECTORIES =
             words("lib lib64 libexec include share/qemu share/bison aarch64-linux-gnu aarch64-none-linux-gnu");
@@ -52,7 +46,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         return !bubblewrap.isEmpty();
     }
 
-    /** Returns a sandbox that can also read these paths. Paths that do not exist are left out. */
+    /** Paths that do not exist are left out. */
     public Sandbox withReadable(Path... paths) {
         return new Sandbox(bubblewrap, plus(readable, paths), writable);
     }
@@ -67,10 +61,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
                 .toList();
     }
 
-    /**
-     * Returns a sandbox that can also run this program, even if it is installed outside the system's directories. If
-     * the path is a symbolic link, the directories of both the link and its target become readable.
-     */
+    /** Exposes a program outside the system's directories, and also its target if it is a symbolic link. */
     public Sandbox withProgram(Path program) {
         return withReadable(Stream.of(program, real(program))
                 .flatMap(Sandbox::directoriesNeededBy)
@@ -78,7 +69,6 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
                 .toArray(Path[]::new));
     }
 
-    /** The program's own directory, such as {@code bin}, and the {@link #PREFIX_DIRECTORIES} beside it. */
     private static Stream<Path> directoriesNeededBy(Path program) {
         Path bin = Directories.parent(program);
         return Stream.concat(Stream.of(bin), PREFIX_DIRECTORIES.stream().map(bin::resolveSibling));
@@ -98,7 +88,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         }
     }
 
-    /** Returns the command line that runs a command in the sandbox. The command may begin with {@code NAME=VALUE}. */
+    /** The command may begin with {@code NAME=VALUE}. */
     public List<String> wrap(List<String> command) {
         List<String> line = confines() ? bubblewrapCommand() : new ArrayList<>();
         line.addAll(List.of("env", "-i", "LC_ALL=C"));
@@ -117,8 +107,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         line.addAll(ISOLATION_OPTIONS);
         SYSTEM_PATHS.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
         Path home = real(CacheRoot.userHome());
-        // A home such as /usr/home/USER would be visible as part of /usr, so cover it with an empty tmpfs. But some
-        // system accounts have a home such as /usr/sbin, and covering that would hide the system's programs.
+        // Hide a home such as /usr/home/USER, but not a system account's /usr/sbin, which has programs.
         boolean isDeepInUsr = home.startsWith("/usr") && home.getNameCount() > 2;
         if (isDeepInUsr && Files.isDirectory(home)) {
             line.addAll(List.of("--tmpfs", home.toString()));
@@ -129,10 +118,10 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         return line;
     }
 
-    /** Kills a process that runs a command line from {@link #wrap}, and waits for its end. Its pipes stay open. */
+    /** Kills a process of {@link #wrap}, and waits for its end. Its pipes stay open. */
     public void kill(Process process) {
         if (process.isAlive()) {
-            // Kill bubblewrap's child, the confined program, if there is one. Bubblewrap then exits by itself.
+            // If the confined program is killed, bubblewrap exits by itself.
             List<ProcessHandle> confined = confines() ? process.children().toList() : List.of();
             if (confined.isEmpty()) {
                 process.toHandle().destroyForcibly();

@@ -12,12 +12,8 @@ import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.List;
 
 /**
- * Tells {@link Compatibility} whether a call may behave differently on a patched kernel than on the unpatched kernel,
- * the <em>base</em>. A difference is acceptable if it comes from a free choice of the kernel. For example, the kernel
- * may or may not populate a page of zeros, and {@code UFFDIO_COPY} fails with EEXIST only if it has.
- *
- * <p>For a call's result, this class lists the errors that such a choice can cause. For a memory access, it asks the
- * specification, and falls back on {@link FreeChoices} where the specification cannot judge.
+ * Tells whether a difference from the base comes from a free choice of the kernel. For a result, it lists the errors
+ * that such a choice can cause. For an access, it asks the specification, or else {@link FreeChoices}.
  */
 final class AcceptableDifferences {
     private enum SpecificationAnswer {
@@ -29,13 +25,7 @@ final class AcceptableDifferences {
 
     private AcceptableDifferences() {}
 
-    /**
-     * Whether a difference is acceptable.
-     *
-     * @param program ends with the call in which the kernels differ
-     * @param lastOnBase what that call has observed on the base
-     * @param patched what each call has observed on the patched kernel
-     */
+    /** {@code program} ends with the call in which the kernels differ. */
     static boolean isAcceptable(
             CallDifference difference, Program program, Observation lastOnBase, List<Observation> patched) {
         if (difference.isInResult()) {
@@ -55,18 +45,16 @@ final class AcceptableDifferences {
         return !difference.isShortRead();
     }
 
-    /** The errors that a call may return on the patched kernel although it has succeeded on the base. */
     private static List<String> acceptableErrors(Program program, Call call) {
         return switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
-            // A child process (mm is not 0) inherits its parent's registration, and gets EBUSY if it registers again.
-            // A thread that handles userfaults (handler=) may end the inherited registration when a page faults. Which
-            // pages fault is the kernel's choice, so the child may get EBUSY on only one of the kernels.
+            // A child inherits its parent's registration, and gets EBUSY if it registers again, unless a handler has
+            // ended it at a fault. Which pages fault is the kernel's choice.
             case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
             case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
-            // In these calls and in mlock the kernel accesses the pages itself. A userfault then becomes an error.
+            // In these calls and in mlock the kernel accesses the pages itself, so a userfault becomes an error.
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
                 AffectedPages.mayBeRegistered(program, call.range()) ? List.of("EFAULT") : List.of();
             case MLOCK ->
@@ -77,15 +65,13 @@ final class AcceptableDifferences {
         };
     }
 
-    /** Whether a different fault, data byte or tag is acceptable. */
     private static boolean allowsAccess(
             CallDifference difference, Program program, Observation.Access onBase, List<Observation> patched) {
         // What has not worked on the base cannot break.
         if (onBase.fault() != Fault.NONE) {
             return true;
         }
-        // With handler=, a thread of the program resolves userfaults. The specification knows no such thread, and
-        // expects SIGBUS instead. So it cannot judge the faults, nor the data that the thread fills in.
+        // The specification knows no handler thread, so it cannot judge the faults, nor the data filled in.
         if (program.setup().has(Arg.HANDLER)) {
             if (FreeChoices.explain(difference, program, onBase)) {
                 return true;
@@ -101,7 +87,6 @@ final class AcceptableDifferences {
         };
     }
 
-    /** Lets the specification judge the patched kernel's run. */
     private static SpecificationAnswer replayOnSpecification(Program program, List<Observation> patched) {
         // Turn off the settings that the specification does not model.
         Call checkedSetup =

@@ -9,23 +9,17 @@ import java.util.BitSet;
 import java.util.function.Predicate;
 
 /**
- * Estimates, from the text of a program alone, which pages some of its calls may have affected. The exceptions
- * of {@link Compatibility} use it, since they also apply to programs whose VMAs the specification cannot
- * predict. The estimate may include too many pages.
+ * Estimates from a program's text which pages its calls may have affected, and may include too many. That also works
+ * for a program whose VMAs the specification cannot predict.
  */
 final class AffectedPages {
     private AffectedPages() {}
 
-    /** Whether these pages may be registered with a userfaultfd. */
     static boolean mayBeRegistered(Program program, Range pages) {
         return mayHaveAffected(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
     }
 
-    /**
-     * Whether the program makes a call that matches {@code wanted} and may affect these pages. The call can be in any
-     * process. The call also counts if it was made on other pages that later moved to this place, or whose VMA grew to
-     * it.
-     */
+    /** A call in any process counts, also if its pages later moved here, or their VMA grew to here. */
     static boolean mayHaveAffected(Program program, Range pages, Predicate<Call> wanted) {
         BitSet affected = new BitSet();
         for (Call call : program.calls()) {

@@ -9,11 +9,8 @@ import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
 
 /**
- * How one call of a test program has behaved differently on a patched kernel than on the <em>base</em>, the same kernel
- * without the patch. The difference is in one number: the call's result, the fault of an access, a data byte or a tag.
- *
- * @param mismatch which number differs. Its {@code found} value is the patched kernel's, and its one {@code allowed}
- *     value is the base's
+ * How one call differs from the base. {@code mismatch} has the patched value as {@code found}, and the base's as
+ * {@code allowed}.
  */
 record CallDifference(Call call, Mismatch mismatch) {
     long onPatched() {
@@ -32,17 +29,14 @@ record CallDifference(Call call, Mismatch mismatch) {
         return mismatch.kind() == Kind.WRONG_FAULT;
     }
 
-    /** For a difference in the result: whether the call has failed only on the patched kernel. */
     boolean isNewError() {
         return onBase() >= 0 && onPatched() < 0;
     }
 
-    /** Whether a read of pagemap has returned fewer entries than on the base. */
     boolean isShortRead() {
         return Compatibility.readsPagemap(call) && onPatched() >= 0 && onPatched() < onBase();
     }
 
-    /** Whether the patched kernel has accepted a tagged address that the base has refused. */
     boolean newlyAcceptsTaggedAddress() {
         if (!call.tagsAddress()) {
             return false;
@@ -65,16 +59,12 @@ record CallDifference(Call call, Mismatch mismatch) {
             // Migration may leave any page where it is, and move_pages() returns the number of such pages.
             return true;
         }
-        // INSPECT walks over a range and returns a number of pages. That number is the kernel's choice, except that a
-        // read of pagemap must not return fewer entries than on the base.
+        // The count of INSPECT is the kernel's choice, but a read of pagemap must not be shorter than on the base.
         boolean succeedsOnBase = onBase() >= 0;
         return call.type() == CallType.INSPECT && succeedsOnBase && !isShortRead();
     }
 
-    /**
-     * Puts a difference that is a regression into words. A regression in a result or a fault means that the base has
-     * succeeded, unless it concerns a tagged address.
-     */
+    /** A regression in a result or a fault means that the base has succeeded, unless it concerns a tagged address. */
     String describeRegression() {
         if (newlyAcceptsTaggedAddress()) {
             String error = isInResult() ? " with " + Errno.text(onBase()) : "";

@@ -12,13 +12,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that a patch does not break user space, by comparing a program's run on the patched kernel with its run
- * on the unpatched kernel, the <em>base</em>. A call that works on the base must not raise a signal, return an
+ * Checks that a patch does not break user space. A call that works on the base must not raise a signal, return an
  * error, or read other data or tags. Nor may a call accept a tagged address that the base refuses.
- *
- * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated.
- * {@link AcceptableDifferences} lists those. {@link MemoryFailure} has the rules for pages that {@code MADV_HWPOISON}
- * has poisoned, that is, marked as hit by a hardware error.
+ * {@link AcceptableDifferences} and {@link MemoryFailure} have the exceptions.
  */
 public final class Compatibility {
     /**
@@ -37,9 +33,8 @@ public final class Compatibility {
     private Compatibility() {}
 
     /**
-     * The number of calls at the start of a program that can be compared. From the first race, SIGKILL or injected
-     * failure on, two kernels may rightly differ. Under a memory cgroup limit, reclaim can strike at any time, so no
-     * call can be compared.
+     * From the first race, SIGKILL or injected failure on, two kernels may rightly differ. Under a memory cgroup limit,
+     * reclaim can strike at any time, so no call can be compared.
      */
     public static int comparableCalls(Program program) {
         if (program.setup().has(Arg.LIMIT)) {
@@ -51,17 +46,11 @@ public final class Compatibility {
     }
 
     /**
-     * Returns the regression that the two runs of a program show, or null if they show none.
+     * Returns the regression, or null. Only the first difference counts, apart from page counts: after an acceptable
+     * one, the kernels' states differ. But a silent read of a poisoned page that the base reports is always a
+     * regression.
      *
-     * <p>Normally only the first difference counts, apart from page counts that are up to the kernel. If that
-     * difference is acceptable, the two kernels are in different states afterwards, so later differences prove nothing.
-     * There is one exception: an access to a poisoned page gets SIGBUS or an error on the base, but reads the corrupt
-     * data on the patched kernel. That is always a regression.
-     *
-     * @param base what each completed call has observed on the base: its result, and the data and tags that it has
-     *     read. Whatever a call does not read is 0
-     * @param patched the same for the patched kernel
-     * @return a violation whose {@code call()} is the index of the call in the program; or null
+     * @param base an observation of each completed call; whatever a call does not read is 0
      */
     public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
         int callCount = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
@@ -69,10 +58,6 @@ public final class Compatibility {
         return first != null ? first : MemoryFailure.silentRead(program, base, patched, callCount);
     }
 
-    /**
-     * Returns the first difference in the first {@code callCount} calls as a violation. Returns null if that difference
-     * is acceptable, or if there is none. Skips best-effort results and page counts that are up to the kernel.
-     */
     private static @Nullable Violation judgeFirstDifference(
             Program program, List<Observation> base, List<Observation> patched, int callCount) {
         for (int i = 0; i < callCount; i++) {
@@ -100,28 +85,20 @@ public final class Compatibility {
         return null;
     }
 
-    /**
-     * Whether a call's result is not compared at all. This holds for the best-effort calls, and for an INSPECT call
-     * that walks a range with lseek or numa_maps, whose answers depend on which pages happen to be present.
-     */
+    /** The answers of lseek and numa_maps depend on which pages happen to be present. */
     private static boolean mayReturnAnything(Call call) {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
     }
 
-    /**
-     * Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their
-     * number.
-     */
+    /** pagemap has an entry for every page, mapped or not, and the call returns their number. */
     public static boolean readsPagemap(Call call) {
         return call.type() == CallType.INSPECT && call.is(Arg.WALK, "pagemap");
     }
 
-    /** Whether a read of pagemap has returned fewer entries than on the base. */
     public static boolean isShortRead(Call call, Mismatch difference) {
         return new CallDifference(call, difference).isShortRead();
     }
 
-    /** Whether the patched kernel has accepted a tagged address that the base has refused. */
     public static boolean newlyAcceptsTaggedAddress(Call call, Mismatch difference) {
         return new CallDifference(call, difference).newlyAcceptsTaggedAddress();
     }

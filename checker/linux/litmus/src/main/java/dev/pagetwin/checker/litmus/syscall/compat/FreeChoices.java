@@ -11,27 +11,13 @@ import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.List;
 
 /**
- * Decides whether a free choice of the kernel explains why a memory access, which has succeeded on the unpatched kernel
- * (the <em>base</em>), has faulted or read something else on the patched kernel. There are two such choices:
- *
- * <ul>
- *   <li>A kernel may discard a page after {@code MADV_FREE}, or in a droppable mapping.
- *   <li>A kernel may populate a page with zeros, or leave it unmapped. If the page is registered with userfaultfd, that
- *       decides whether an access raises a userfault.
- * </ul>
- *
- * <p>A test program sees a userfault as SIGBUS, unless it has the setting {@code handler=}. That setting starts a
- * thread, the <em>handler</em>, which resolves userfaults.
+ * Whether one of two free choices explains an access that differs from the base. A kernel may discard a page after
+ * {@code MADV_FREE}, or in a droppable mapping. And it may populate a page with zeros or not, which decides whether an
+ * access raises a userfault.
  */
 final class FreeChoices {
     private FreeChoices() {}
 
-    /**
-     * Whether one of the two choices explains the difference.
-     *
-     * @param program ends with the call in which the kernels differ
-     * @param onBase what that call has seen on the base, in the page in which they differ
-     */
     static boolean explain(CallDifference difference, Program program, Observation.Access onBase) {
         Call last = difference.call();
         // A call without an address has no page to look at.
@@ -47,11 +33,9 @@ final class FreeChoices {
         return explainsOtherContent(program, difference, mayBeDiscarded);
     }
 
-    /** Whether a free choice explains that the patched kernel has faulted on a page that the base could access. */
     private static boolean explainsNewFault(
             Program program, Range page, Observation.Access onBase, Fault fault, boolean mayBeDiscarded) {
-        // A userfault is acceptable if the kernel was free to leave the page unmapped. In a range that is registered
-        // for minor faults, the kernel may leave any page of the file unmapped.
+        // The kernel may have been free to leave the page unmapped, as it is for any page with minor faults.
         boolean mayBeUnmapped = mayBeDiscarded
                 || onBase.content().equals(Content.ZERO)
                 || AffectedPages.mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
@@ -66,7 +50,6 @@ final class FreeChoices {
         };
     }
 
-    /** Whether a free choice explains that the two kernels have read different data or tags. */
     private static boolean explainsOtherContent(Program program, CallDifference difference, boolean mayBeDiscarded) {
         List<Long> valuesRead = List.of(difference.onPatched(), difference.onBase());
         // The handler fills a missing page with the byte Content.COPIED.

@@ -18,16 +18,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says how a patched kernel may differ from the unpatched kernel, the <em>base</em>, after {@code MADV_HWPOISON}
- * ({@code memory_failure}).
- *
- * <p>A poisoned page survives only if it has a clean copy in swap or in its file. Whether such a copy exists is the
- * kernel's choice, so either kernel may lose a page that the other keeps. But a kernel must report the loss, and must
- * not let a process read the poisoned frame.
- *
- * <p>{@code MADV_HWPOISON} only simulates a hardware error, and leaves the bytes intact. So the test program checks the
- * frame's flags after a load. If the frame is poisoned, the program reports the special value {@link Content#TORN} in
- * place of the data.
+ * How kernels may differ after {@code MADV_HWPOISON} ({@code memory_failure}). A page survives only if it has a clean
+ * copy, which is the kernel's choice. But a kernel must report a loss, and not let a process read the frame. The bytes
+ * stay intact, so the test program checks the frame's flags, and reports {@link Content#TORN} for a poisoned one.
  */
 final class MemoryFailure {
     /** The errors with which a system call reports a lost page. */
@@ -35,11 +28,7 @@ final class MemoryFailure {
 
     private MemoryFailure() {}
 
-    /**
-     * Whether the patched kernel differs only by reporting that a poisoned page is lost.
-     *
-     * @param call the last call of the program, in which the kernels differ
-     */
+    /** {@code program} must end with {@code call}. */
     static boolean isReportedLoss(Program program, Call call, Mismatch difference) {
         Range pages = new Range(call.mm(), call.firstPage(), call.len());
         return switch (difference.kind()) {
@@ -50,18 +39,12 @@ final class MemoryFailure {
         };
     }
 
-    /** Whether an {@code MADV_HWPOISON} of the program may have hit one of these pages. */
     static boolean isPoisoned(Program program, Range pages) {
         return AffectedPages.mayHaveAffected(program, pages, call -> call.type() == CallType.HWPOISON);
     }
 
     /**
-     * Finds the first access that reads a poisoned frame on the patched kernel, while the base reports the page as
-     * lost. That is a regression even if the two runs have differed earlier, for example because {@code MADV_HWPOISON}
-     * itself has failed on the patched kernel.
-     *
-     * @param calls how many calls to compare
-     * @return the violation, or null if there is no such access
+     * Finds a read of a poisoned frame that the base reports as lost: a regression even after an earlier difference.
      */
     static @Nullable Violation silentRead(
             Program program, List<Observation> base, List<Observation> patched, int calls) {
@@ -93,7 +76,6 @@ final class MemoryFailure {
         return fault == Fault.SIGBUS || fault == Fault.ERROR;
     }
 
-    /** Whether the access has succeeded, and has read a poisoned frame. */
     private static boolean isCorrupt(Access access, Call call) {
         return access.fault() == Fault.NONE
                 && access.content().get(Content.Field.DATA, call.get(Arg.GRANULE)) == Content.TORN;

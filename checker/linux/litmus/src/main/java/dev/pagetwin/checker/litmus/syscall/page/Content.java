@@ -5,19 +5,15 @@ import java.util.function.IntUnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The data and tags of one page: for each granule, one byte that stands for its data, and its tag. Immutable.
- *
- * <p>A granule is the 16 bytes that share one tag, so a 4K page has 256 granules. In a larger page, test programs use
- * only 256 of the granules. These are spread evenly, and include the first and the last.
+ * The data and tags of one page: a byte and a tag for each granule. Immutable. In a page above 4K, programs use only
+ * 256 granules, which are spread evenly, and include the first and the last.
  */
 public final class Content {
     public static final int GRANULES = 256;
-    /** The number of different tags. */
     public static final int TAGS = 16;
 
     /**
-     * The data that is reported for a granule whose bytes are not all from one write, or whose page frame is marked
-     * with a hardware error (hwpoison). No program writes this value.
+     * The data of a granule whose bytes are not all from one write, or whose frame is poisoned. No program writes it.
      */
     public static final int TORN = 255;
 
@@ -28,15 +24,14 @@ public final class Content {
     public static final int COPIED = 200;
 
     /**
-     * A data value of this or more stands for pseudo-random bytes, which differ from granule to granule and do not
-     * compress. A lower value is repeated to fill the granule, or for some values only one half of it.
+     * From this value on, data stands for pseudo-random bytes, which differ by granule and do not compress. A lower
+     * value fills the granule, or for some values one half of it.
      */
     public static final int NOISE = 201;
 
     /** A new page: data 0 and tags 0. */
     public static final Content ZERO = new Content(new byte[2 * GRANULES]);
 
-    /** The two things that a granule holds. */
     public enum Field {
         DATA,
         TAG
@@ -61,11 +56,6 @@ public final class Content {
         return Byte.toUnsignedInt(bytes[field.ordinal() * GRANULES + granule]);
     }
 
-    /**
-     * This content with new data or new tags in {@code count} granules, from the granule {@code first} on.
-     *
-     * @param value gives the new data byte or tag for the number of a granule
-     */
     public Content with(Field field, int first, int count, IntUnaryOperator value) {
         byte[] changed = bytes.clone();
         for (int granule = first; granule < first + count; granule++) {

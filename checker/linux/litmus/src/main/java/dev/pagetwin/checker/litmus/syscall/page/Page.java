@@ -3,16 +3,10 @@ package dev.pagetwin.checker.litmus.syscall.page;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/**
- * One virtual page of a process in the system call specification. Immutable.
- *
- * @param vma the attributes of the VMA at this page
- * @param values every value that the page may have, since the kernel often has a choice
- */
+/** One virtual page of a process, with every value that it may have. Immutable. */
 public record Page(Vma vma, Set<PageValue> values) {
     public static final Page HOLE = fresh(Vma.HOLE);
 
-    /** A page that was just mapped. */
     public static Page fresh(Vma vma) {
         return new Page(vma, Set.of(PageValue.fresh(vma)));
     }
@@ -27,12 +21,10 @@ public record Page(Vma vma, Set<PageValue> values) {
         return new Page(vma.with(flag, on), values);
     }
 
-    /** This page with each possible value changed. */
     public Page map(UnaryOperator<PageValue> change) {
         return new Page(vma, Sets.map(values, change));
     }
 
-    /** This page with further possible values. */
     public Page withAlternatives(Set<PageValue> others) {
         return new Page(vma, Sets.union(values, others));
     }
@@ -53,7 +45,7 @@ public record Page(Vma vma, Set<PageValue> values) {
                 .with(Vma.Flag.UFFD_WP, false)
                 .with(Vma.Flag.UFFD_MINOR, false)
                 .map(value -> value.withWriteProtection(false));
-        // The write protection is certain to be cleared only in a VMA with UFFD_WP. Elsewhere it may also stay.
+        // Only in a VMA with UFFD_WP is the write protection certain to be cleared.
         return vma.has(Vma.Flag.UFFD_WP) ? cleared : cleared.withAlternatives(values);
     }
 }

@@ -2,13 +2,7 @@ package dev.pagetwin.checker.litmus.syscall.page;
 
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * One value that a {@link Page} may have.
- *
- * @param anon the content of the process's own anonymous page, or null if the address shows the file's page
- * @param lazyFree whether reclaim may discard the page ({@code MADV_FREE})
- * @param writeProtected whether userfaultfd has write-protected the page
- */
+/** One value that a {@link Page} may have. {@code anon} is null if the address shows the file's page. */
 public record PageValue(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     private static final PageValue ZERO = written(Content.ZERO);
     private static final PageValue FILE = new PageValue(null, /* lazyFree= */ false, /* writeProtected= */ false);
@@ -26,12 +20,11 @@ public record PageValue(@Nullable Content anon, boolean lazyFree, boolean writeP
         return new PageValue(anon, lazyFree, on);
     }
 
-    /** Whether the page has no anonymous contents, or only zeros. Then its PTE may be empty. */
+    /** With no anonymous contents, or only zeros, the page's PTE may be empty. */
     public boolean hasNoPrivateData() {
         return anon == null || Content.ZERO.equals(anon);
     }
 
-    /** Whether the address shows the file's page, and no private copy. */
     public boolean showsFile() {
         return anon == null;
     }

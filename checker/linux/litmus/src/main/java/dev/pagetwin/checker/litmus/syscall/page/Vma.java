@@ -1,17 +1,13 @@
 package dev.pagetwin.checker.litmus.syscall.page;
 
 /**
- * The attributes that one page of a process has from its VMA, in the system call specification. The specification keeps
- * them for each page, and does not record where VMAs begin and end, since that is the kernel's choice.
- *
- * @param offset the page of the file that is mapped here; 0 for anonymous memory
- * @param flags one bit for each {@link Flag}
+ * The attributes that one page has from its VMA. Where VMAs begin and end is not recorded, since that is the kernel's
+ * choice. {@code offset} is in pages, and 0 for anonymous memory. {@code flags} has a bit for each {@link Flag}.
  */
 public record Vma(Backing backing, int offset, int flags) {
-    /** No VMA. */
     public static final Vma HOLE = new Vma(Backing.NONE, /* offset= */ 0, /* flags= */ 0);
 
-    /** What is mapped. {@code SHARED} and {@code PRIVATE} map the one file that a test program has. */
+    /** {@code SHARED} and {@code PRIVATE} map the one file that a test program has. */
     public enum Backing {
         NONE,
         ANON,
@@ -64,7 +60,6 @@ public record Vma(Backing backing, int offset, int flags) {
         return has(access) && !has(Flag.GUARD);
     }
 
-    /** Whether the VMA is registered with userfaultfd. */
     public boolean hasUserfaultfd() {
         return has(Flag.UFFD_MISSING) || has(Flag.UFFD_WP) || has(Flag.UFFD_MINOR);
     }
@@ -75,8 +70,8 @@ public record Vma(Backing backing, int offset, int flags) {
     }
 
     /**
-     * The attributes of the page that lies {@code pages} further on in the same VMA. {@code GUARD} and {@code PINNED}
-     * are cleared, since they belong to this page's PTE.
+     * The attributes {@code pages} further on in the VMA, without {@code GUARD} and {@code PINNED}, which belong to
+     * this PTE.
      */
     public Vma pagesFurtherOn(int pages) {
         return new Vma(backing, fileBacked() ? offset + pages : 0, flags)
@@ -84,7 +79,6 @@ public record Vma(Backing backing, int offset, int flags) {
                 .with(Flag.PINNED, false);
     }
 
-    /** These attributes without {@code GUARD} and {@code PINNED}, which belong to a PTE and not to its VMA. */
     public Vma withoutPteFlags() {
         return pagesFurtherOn(0);
     }

@@ -13,23 +13,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One row of {@code calls.txt}, which describes one type of call that a test program can make. A call is a system call
- * or a memory access. The row says how often random programs make the call, what the shrinker may replace it with, and
- * how it is documented. A row has five columns:
+ * One row of {@code calls.txt}:
  *
  * <pre>
  * name    | man page            | weight | flags and options | meaning
  * vm.read | process_vm_readv(2) | 10     | simpler=read      | reads one granule with process_vm_readv()
  * </pre>
  *
- * @param type the type of call, which defines the arguments and the effect
- * @param manPage such as {@code madvise(2)}; empty if there is none
- * @param weight how often the generator of random programs draws the call, relative to other calls
- * @param family the option {@code family=}, or empty. It names a group of related calls, such as {@code vma}. Each
- *     random program favours one family
- * @param nameInSignature the option {@code as=}, or else the call's name. A signature is a short description of a
- *     failure, used to recognise duplicates. Calls with the same effect have the same name in it
- * @param simpler the option {@code simpler=}: the call that the shrinker tries instead. By default, the call itself
+ * @param manPage empty if there is none
+ * @param weight how often random programs draw the call, relative to other calls
+ * @param family a group of related calls, such as {@code vma}, or empty. Each random program favours one family
+ * @param nameInSignature {@code as=}, or else the call's name. Calls with the same effect share it
+ * @param simpler the call that the shrinker tries instead; by default, the call itself
  */
 public record CallRow(
         CallType type,
@@ -47,16 +42,12 @@ public record CallRow(
     private static final int MEANING_COLUMN = 4;
     private static final int COLUMNS = 5;
 
-    /** Marks the calls that need special treatment when programs are generated, shrunk or compared. */
     public enum Flag {
-        /**
-         * Every random program in which the call has a weight may draw it. Without this flag, the call is turned off in
-         * a random share of the programs (swarm testing).
-         */
+        /** Exempt from swarm testing, which turns a call off in a random share of the programs. */
         ALWAYS,
         /** At most one random program in eight may draw the call. */
         RARE,
-        /** The call takes long. The search through folio states seldom chooses it, and the shrinker drops it first. */
+        /** The state search seldom chooses the call, and the shrinker drops it first. */
         SLOW,
         /** The call is so common that a failure's signature does not mention it. */
         ORDINARY,
@@ -66,66 +57,43 @@ public record CallRow(
         CONTENDS,
         /** The call undoes another call, so it is often applied to a whole VMA. */
         UNDOES,
-        /** The call's pages may be shared afterwards. */
         SHARES,
 
-        /**
-         * No allocation failure is injected into the call. Such a call typically reads a counter, changes a setting of
-         * the test itself, or allocates in a driver.
-         */
+        /** Gets no allocation failures: it typically reads a counter, sets up the test, or allocates in a driver. */
         NO_INJECTION,
-        /**
-         * The call's effect does not show in the state of any page. To tell the states before and after it apart, the
-         * search through folio states records that the call was made.
-         */
+        /** No page state shows the call's effect, so the state search records that it was made. */
         UNOBSERVABLE,
-        /**
-         * The call works on all of the machine's memory. Its effect on the counters, and its cost, therefore vary with
-         * the physical layout of memory after each boot.
-         */
+        /** Works on all memory, so its cost and its effect on counters vary with each boot's physical layout. */
         MACHINE_WIDE,
-        /**
-         * The call affects different pages after each boot. So the page states and counters after it are not compared
-         * between a patched kernel and the unpatched one.
-         */
+        /** Affects other pages after each boot, so later page states and counters are not compared with the base. */
         NOT_COMPARED
     }
 
-    /** A property of a test program, on which a call's weight can depend. */
     public enum Condition {
         /** The program may make calls whose results the specification does not predict. */
         UNCHECKED,
-        /** The program's pages are hugetlb pages. */
         HUGETLB,
         /** The program's memfd has {@code F_SEAL_SHRINK}. */
         SEALED,
         /** A thread handles the program's userfaults. */
         HANDLER,
-        /** Write protection with userfaultfd is asynchronous. */
         ASYNC,
         /** The program has the setting {@code pool=}: its hugetlb pool is too small, or has only surplus pages. */
         POOL,
-        /** The program's file is on a disk, rather than a memfd. */
         DISK,
         /** The program swaps to a zram that has a backing device ({@code swap=zram-backed}). */
         BACKED,
         LARGE_FOLIOS,
-        /** The program's folios have the size of a PMD. */
         PMD,
-        /** The program maps its file. */
         FILES,
         /** The program stores few different values, so that KSM can merge. */
         FEW_VALUES,
 
-        /** The program's processes have KVM guests. */
         GUEST,
         /** The program has a mapping of 4 GiB, which owns whole page tables. */
         WIDE;
 
-        /**
-         * Returns a new set of the conditions that follow from {@code setup}, the program's first line, which holds its
-         * settings. The caller adds those that depend on the rest of the program, such as {@link #FILES}.
-         */
+        /** The caller adds the conditions that depend on more than the setup, such as {@link #FILES}. */
         public static Set<Condition> ofSetup(Call setup, int pmdOrder) {
             Set<Condition> conditions = EnumSet.noneOf(Condition.class);
             for (Condition condition : values()) {
@@ -151,17 +119,14 @@ public record CallRow(
     }
 
     /**
-     * How often a call is drawn, depending on the program. For example, {@code unchecked+files:6 pmd:2 1} means 6 in a
-     * program that meets both {@code unchecked} and {@code files}, else 2 if it meets {@code pmd}, and else 1.
+     * {@code unchecked+files:6 pmd:2 1} means 6 if the first two conditions hold, else 2 if {@code pmd} does, else 1.
      */
     public record Weight(List<Case> cases) {
-        /** The weight in a program that meets all of these conditions. */
         public record Case(List<Condition> conditions, int weight) {}
 
         static Weight parse(String text) {
             List<Case> cases = new ArrayList<>();
             for (String word : words(text)) {
-                // "unchecked+files:6" splits into the conditions and, last, the weight.
                 String[] parts = word.split("[+:]");
                 List<Condition> conditions = Stream.of(parts)
                         .limit(parts.length - 1)
@@ -172,7 +137,6 @@ public record CallRow(
             return new Weight(cases);
         }
 
-        /** Returns the weight of the first case whose conditions a program meets, or else 0. */
         public int forConditions(Set<Condition> metConditions) {
             for (Case candidate : cases) {
                 if (metConditions.containsAll(candidate.conditions())) {
@@ -183,11 +147,7 @@ public record CallRow(
         }
     }
 
-    /**
-     * Parses the columns of a row.
-     *
-     * @throws IllegalArgumentException for an unknown call, flag or condition, or a wrong number of columns
-     */
+    /** @throws IllegalArgumentException for an unknown call, flag or condition, or a wrong number of columns */
     static CallRow parse(List<String> columns) {
         if (columns.size() != COLUMNS) {
             throw new IllegalArgumentException("found " + columns.size() + " columns, expected " + COLUMNS);
@@ -222,7 +182,6 @@ public record CallRow(
         return text.isEmpty() ? List.of() : List.of(text.split(" +"));
     }
 
-    /** Turns a word of the file into the name of an enum constant: {@code no-injection} into {@code NO_INJECTION}. */
     private static String constantName(String word) {
         return word.toUpperCase(Locale.ROOT).replace('-', '_');
     }

@@ -15,21 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Tells what pagetwin knows about each type of call (a system call or a memory access) that a test program can make.
- *
- * <p>The data comes from the resource {@code calls.txt}, which has one {@link CallRow} for each type of call. Indented
- * lines below a row say more about that call. Each begins with a keyword:
- *
- * <ul>
- *   <li>{@code needs}: a kernel {@link Feature}, such as userfaultfd, without which the call cannot be made;
- *   <li>{@code probe}: a feature that is only detected. The call is made even without it, but may then do nothing;
- *   <li>{@code builds}: a way in which the call changes a folio's state: see {@link StateChangingCall};
- *   <li>{@code after}: the calls that must come first, so that this call succeeds.
- * </ul>
- *
- * <p>The comment at the top of {@code calls.txt} has the full format.
- */
+/** The types of call, from the resource {@code calls.txt}. The comment at its top has the format. */
 public final class CallTable {
     private static final CallTable TABLE = parse(Resource.text(CallTable.class, "calls.txt"));
 
@@ -47,24 +33,18 @@ public final class CallTable {
         TAIL,
         /** The folio without its first and last quarter, or its middle page if the call takes no length. */
         INNER,
-        /** The range that follows the folio's first address range. For a folio mapped at pages 0 to 3, pages 4 to 7. */
+        /** The range after the folio's first one: pages 4 to 7 for a folio at pages 0 to 3. */
         NEXT,
         /** No part is chosen: the call's own arguments give its addresses. */
         GIVEN
     }
 
-    /**
-     * A call that brings a folio into a new state. pagetwin searches for bugs by chaining such calls. For example, the
-     * line {@code builds whole prot=ro} below {@code mprotect} makes the whole folio read-only. The search fills in the
-     * call's process and addresses.
-     */
+    /** A {@code builds} line: a call that changes a folio's state. The search fills in process and addresses. */
     public record StateChangingCall(Call call, Part part) {}
 
     private CallTable() {}
 
     /**
-     * Parses the text of {@code calls.txt}.
-     *
      * @throws IllegalArgumentException if a line is malformed, or the rows do not match the constants of
      *     {@link CallType} in their order
      */
@@ -103,7 +83,6 @@ public final class CallTable {
             case "probe" -> addFeatureIfDefinedHere(columns(rest));
             case "builds" -> addStateChangingCall(type, rest);
             case "after" -> {
-                // Every program begins with a "setup" line, which holds its settings. The file may omit that line.
                 String program = rest.startsWith("setup") ? rest : "setup; " + rest;
                 preconditions.put(type, Program.parse(program));
             }
@@ -117,10 +96,7 @@ public final class CallTable {
         callsByFeature.computeIfAbsent(columns.get(0), _ -> new HashSet<>()).add(type);
     }
 
-    /**
-     * Defines a feature from up to three columns: its name, the program that detects it, and a vmstat counter that this
-     * program must raise. A line with only a name refers to a feature that is defined elsewhere, and adds nothing.
-     */
+    /** Columns: name, probe, and a vmstat counter that it must raise. A bare name refers to another definition. */
     private void addFeatureIfDefinedHere(List<String> columns) {
         boolean hasOnlyName = columns.size() <= 1;
         if (hasOnlyName) {
@@ -146,7 +122,6 @@ public final class CallTable {
         return Stream.of(line.split("\\|")).map(String::strip).toList();
     }
 
-    /** All rows, in the order of {@link CallType}. */
     public static List<CallRow> rows() {
         return List.copyOf(TABLE.rows);
     }
@@ -159,10 +134,7 @@ public final class CallTable {
         return List.copyOf(TABLE.stateChangingCalls);
     }
 
-    /**
-     * All features, in the order in which they are detected. The features that certain argument values need, such
-     * as {@code mte=yes}, come first. The features that {@code calls.txt} defines follow.
-     */
+    /** In the order of detection: those that argument values need, then those of {@code calls.txt}. */
     public static List<Feature> features() {
         return List.copyOf(TABLE.features);
     }
@@ -172,7 +144,7 @@ public final class CallTable {
         return TABLE.callsByFeature.getOrDefault(feature.name(), Set.of()).contains(type);
     }
 
-    /** The program from a call's {@code after} line. Empty if a mapped anonymous page is all that the call needs. */
+    /** The call's {@code after} line; empty if a mapped anonymous page is all that it needs. */
     static Optional<Program> precondition(CallType type) {
         return Optional.ofNullable(TABLE.preconditions.get(type));
     }

@@ -7,21 +7,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Something that not every kernel has, such as MTE or swap on zram. If a kernel lacks a feature, the system calls that
- * need the feature are not tested.
+ * Something that not every kernel has. A small program, its probe, detects it; the kernel's version never does.
  *
- * <p>To detect a feature, pagetwin runs a small test program, the feature's <em>probe</em>. It never relies on the
- * kernel's version. A program is a list of calls, such as {@code setup swap=zram; mmap}. The first call, {@code setup},
- * holds the program's settings.
- *
- * <p>This class defines the features that certain argument values need. For example, calls with
- * {@code mte=yes} need {@link #MTE}. If a call needs a feature whatever its arguments are, {@link CallTable} says so.
- *
- * @param name the feature's name, as the user sees it
- * @param probe the text of the probe. It may contain {@code CONT} and {@code PMD}, which stand for the folio orders of
- *     a contpte block and of a PMD, and {@code HUGE}, which stands for the number of pages in a PMD
+ * @param probe may contain {@code CONT}, {@code PMD} and {@code HUGE}, as for {@code Capabilities.resolve}
  * @param counter a counter in {@code /proc/vmstat} that the probe must raise; empty if the probe only has to succeed
- * @param neededByArguments tells whether the arguments of a call need the feature
  */
 public record Feature(String name, String probe, String counter, Predicate<CallInProgram> neededByArguments)
         implements Comparable<Feature> {
@@ -48,18 +37,12 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
     /** Has no probe, because it depends on QEMU whether a guest can have a second CPU. */
     public static final Feature TWO_CPUS = of("races on two CPUs", "", whenSet(Arg.CPUS));
 
-    /**
-     * Hibernation and {@link #GIGANTIC} pages need a guest with more RAM than usual. So they have no probe, and are
-     * inferred from the kernel's other properties.
-     */
+    /** Needs more RAM than usual, as does {@link #GIGANTIC}. So both are inferred, and have no probe. */
     public static final Feature HIBERNATION = of("hibernation", "", whenOneOf(Arg.RAM, "large"));
 
     public static final Feature GIGANTIC = of("hugetlb of contiguous PMDs", "", whenOneOf(Arg.RAM, "gigantic"));
 
-    /**
-     * All features that this class defines, in the order in which their probes run. The swap devices come first,
-     * because every other probe needs a swap device that works.
-     */
+    /** In the order of probing. Swap devices come first, because every other probe needs one. */
     static final List<Feature> NEEDED_BY_ARGUMENTS = List.of(
             ZRAM,
             BRD,
@@ -119,9 +102,7 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
             GIGANTIC,
             TWO_CPUS);
 
-    /** A call that may need a feature, together with the setup of its program and the kernel's PMD order. */
     record CallInProgram(Call setup, Call call, int pmdOrder) {
-        /** Whether this argument of the call asks for a large folio that is smaller than a PMD. */
         boolean belowPmd(Arg orderArgument) {
             return call.has(orderArgument) && call.get(orderArgument) < pmdOrder;
         }
@@ -132,13 +113,11 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
     }
 
     public Feature {
-        // Every program needs a setup. So "no probe" becomes a program that has nothing but its setup.
         if (!probe.startsWith("setup")) {
             probe = "setup; " + probe;
         }
     }
 
-    /** A feature that no argument value needs. {@link CallTable} knows which types of call need it. */
     static Feature independentOfArguments(String name, String probe, String counter) {
         return new Feature(name, probe, counter, _ -> false);
     }
@@ -147,11 +126,7 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
         return new Feature(name, probe, /* counter= */ "", neededByArguments);
     }
 
-    /**
-     * Returns the feature with this name.
-     *
-     * @throws IllegalArgumentException if there is no such feature
-     */
+    /** @throws IllegalArgumentException if there is no such feature */
     public static Feature named(String name) {
         return CallTable.features().stream()
                 .filter(feature -> feature.name.equals(name))
@@ -173,12 +148,10 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
         return name;
     }
 
-    /** Matches the calls in which this argument differs from its default. */
     private static Predicate<CallInProgram> whenSet(Arg arg) {
         return use -> use.call().has(arg);
     }
 
-    /** Matches the calls in which this argument has one of these values. */
     private static Predicate<CallInProgram> whenOneOf(Arg arg, String... words) {
         return use -> use.call().type().takes(arg)
                 && Stream.of(words).anyMatch(word -> use.call().is(arg, word));

@@ -7,12 +7,8 @@ import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells which promise a call of a test program checks. A <em>promise</em> is a guarantee that Linux's documentation
- * makes about MTE or tagged addresses. {@code promises.txt} lists the promises under the names that are returned here.
- *
- * <p>Only a few types of call are a whole test by themselves, so only these have a promise. If a call relies on several
- * promises, the most specific one is returned. For example, a synchronous tag check after a fork tests
- * {@code inheritance}, and not {@code sync}.
+ * Names the most specific promise that a call tests: a tag check after a fork tests {@code inheritance}, not
+ * {@code sync}.
  */
 final class PromiseNames {
     private PromiseNames() {}
@@ -21,20 +17,14 @@ final class PromiseNames {
     static @Nullable String of(Call call) {
         return switch (call.type()) {
             case MTE_STATE, MTE_ACCESS -> ofThreadCall(call);
-            // Passes a tagged pointer to a system call. In some, such as mmap(), a tag would give a page two addresses.
+            // In some system calls, such as mmap(), a tag would give a page two addresses.
             case MTE_POINTER -> ThreadAbi.couldMakeAlias(call) ? "no-aliases" : "tagged-ranges";
             case MTE_REFUSAL -> ofRefusal(call);
-            // Makes a request about tags that KVM must refuse.
             case GUEST_REFUSAL -> "guest-errors";
             default -> null;
         };
     }
 
-    /**
-     * For a call that starts a thread and gives it MTE settings. The thread then either reports a part of its state
-     * ({@code MTE_STATE}), or accesses tagged memory ({@code MTE_ACCESS}). The argument {@code ACROSS} names an event
-     * between these two steps, such as a fork.
-     */
     private static String ofThreadCall(Call call) {
         if (call.has(Arg.STORE_ONLY)) {
             return "store-only";
@@ -50,7 +40,6 @@ final class PromiseNames {
         };
     }
 
-    /** For a thread that reports its state. The argument {@code SHOW} says which part. */
     private static String ofState(Call call) {
         return switch (call.valueText(Arg.SHOW)) {
             case "hwcap" -> "hwcap";
@@ -62,11 +51,6 @@ final class PromiseNames {
         };
     }
 
-    /**
-     * For a thread that accesses tagged memory. The argument {@code BY} says whether the kernel makes the access for
-     * the thread, and {@code CHECKS} is the thread's tag check mode. {@code call.has} is true if an argument differs
-     * from its default.
-     */
     private static String ofAccess(Call call) {
         if (call.is(Arg.BY, "kernel-load") || call.is(Arg.BY, "kernel-store")) {
             return call.has(Arg.CHECKS) ? "kernel-accesses" : "tagged-buffers";
@@ -87,7 +71,6 @@ final class PromiseNames {
         return call.is(Arg.CHECKS, "sync") ? "sync" : "async";
     }
 
-    /** For a request that must fail, as to prctl() or ptrace(). The argument {@code OF} says what is wrong with it. */
     private static String ofRefusal(Call call) {
         return switch (call.valueText(Arg.OF)) {
             case "set-arguments", "get-arguments", "unknown-bit", "disabled-abi" -> "prctl-errors";

@@ -9,22 +9,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Generates the programs that test system calls with tagged addresses, which have a tag in their top byte. There is one
- * program for each address argument of each call. It first prepares what the call needs, and then makes the call with
- * that address tagged.
- */
+/** Generates a program for each address argument of each call, which passes that address with a tag. */
 public final class TaggedCalls {
     /** Any tag but 0 would do. */
     private static final int TAG = 9;
 
-    /** The calls that come before the tested call, unless {@link CallTable} lists special ones for it. */
     private static final Program USUAL_START = Program.parse("setup; mmap mte=yes; store data=1");
 
-    /**
-     * The arguments that select a system call. For example, the call {@code migrate} uses move_pages(), mbind() or
-     * migrate_pages(), depending on its argument {@code via}.
-     */
+    /** The arguments that select a system call, as {@code via} does for {@code migrate}. */
     private static final List<Arg> INTERFACES = List.of(Arg.VIA, Arg.WALK);
 
     private TaggedCalls() {}
@@ -35,8 +27,7 @@ public final class TaggedCalls {
             if (!type.passesAddress()) {
                 continue;
             }
-            // The specification does not predict the result for a tagged address. An "unchecked" program is only
-            // compared with the unpatched kernel.
+            // The specification does not predict the result for a tagged address.
             Program start = CallTable.precondition(type).orElse(USUAL_START).asUnchecked();
             // A call has up to two addresses: VA, which is page 0, and for calls such as mremap the destination TO,
             // which is page 1.
@@ -51,15 +42,11 @@ public final class TaggedCalls {
         return programs;
     }
 
-    /** Returns the same program with plain addresses. */
     public static Program untagged(Program program) {
         return program.map(call -> call.with(Arg.VA_TAG, 0).with(Arg.TO_TAG, 0));
     }
 
-    /**
-     * Returns one call of this type for each system call that it can use. {@code Call.with} ignores an argument that
-     * the type does not take, so most types give a single call.
-     */
+    /** {@code Call.with} ignores an argument that the type does not take, so most types give a single call. */
     private static Set<Call> variants(CallType type) {
         Call plain = Call.of(type).with(Arg.TO, 1);
         Set<Call> variants = new LinkedHashSet<>();

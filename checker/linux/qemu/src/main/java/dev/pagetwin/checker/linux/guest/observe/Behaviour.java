@@ -9,36 +9,20 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * What a test program has seen of the kernel: results, data, page states and counters. To find out what a patch
- * changes, the behaviour on the patched kernel is compared with that on the <em>base</em>, the same kernel without the
- * patch.
- *
- * <p>A behaviour covers one system call or memory access, the <em>tested call</em>, and the later calls that examine
- * its effect. It maps each {@link Observable} to a value as text. For example, the observable "VmLck in status of A"
- * (A is a process) may have the value "4 kB".
- */
+/** What a program has seen of the kernel, from the tested call on, for comparison with the base. */
 public final class Behaviour {
-    /** The value of a missing observable. So a new counter that stays 0 is not a difference. */
+    /** The value of a missing observable, so that a new counter that stays 0 is not a difference. */
     private static final String ZERO = "0";
 
-    /** The value of each observable, in the order of observation. For a system counter, its change, such as "+4". */
+    /** In the order of observation. A system counter has its change, such as "+4". */
     private final Map<Observable, String> values;
-    /** The counters among {@link #values} once more, as numbers. They give the direction of a {@link Difference}. */
+
     private final Map<Observable, Long> amounts;
-    /** The absolute value of each counter, as it was read from the kernel. */
     private final Map<String, Long> counters;
 
     private final List<PageState> pages;
 
-    /**
-     * An observable that has different values on the two kernels.
-     *
-     * @param now its value on the patched kernel
-     * @param was its value on the base
-     * @param direction 1 for a counter that is higher than on the base, and -1 for a counter that is lower. It is 0 if
-     *     the observable is not a counter
-     */
+    /** @param direction 1 for a counter above the base's, -1 for one below, and 0 if it is not a counter */
     public record Difference(Observable observable, String now, String was, int direction) {
         @Override
         public String toString() {
@@ -58,9 +42,7 @@ public final class Behaviour {
     }
 
     /**
-     * Collects the behaviour from a trace, which is the record of one run of the program.
-     *
-     * @param testedCall the number of the tested call, counted from 1
+     * @param testedCall counted from 1
      * @param startCounters the {@link #counters} before the tested call. They are subtracted, since two kernels boot to
      *     different values
      */
@@ -72,7 +54,6 @@ public final class Behaviour {
         return values;
     }
 
-    /** The states of the pages that were observed, in that order. */
     public List<PageState> pages() {
         return pages;
     }
@@ -82,7 +63,6 @@ public final class Behaviour {
         return counters;
     }
 
-    /** Returns the observables that have another value on the base, in the order in which they were observed. */
     public List<Difference> differencesFrom(Behaviour base) {
         Set<Observable> observables = new LinkedHashSet<>(values.keySet());
         observables.addAll(base.values.keySet());
@@ -96,7 +76,6 @@ public final class Behaviour {
         return differences;
     }
 
-    /** Returns how one observable differs from the base's, or null if it has the same value. */
     public @Nullable Difference differenceFrom(Behaviour base, Observable observable) {
         String now = value(observable);
         String was = base.value(observable);
@@ -112,10 +91,7 @@ public final class Behaviour {
         return values.getOrDefault(observable, ZERO);
     }
 
-    /**
-     * Returns the value of the observable that a counterexample file names, or 0 if it was not seen. The file has only
-     * the observable's {@code toString()}, as the subject of its failure.
-     */
+    /** Looks up by {@code toString()}, which is all that a counterexample file has. Returns 0 if not seen. */
     public String valueOfSavedSubject(String subject) {
         for (Observable observable : values.keySet()) {
             if (observable.toString().equals(subject)) {

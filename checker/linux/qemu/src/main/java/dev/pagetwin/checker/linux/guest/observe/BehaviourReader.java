@@ -17,40 +17,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Extracts a {@link Behaviour} from the trace of one run of a test program. The behaviour is all that the program has
- * seen of the kernel, as a map from {@link Observable}s, such as "result of mlock", to their values.
- *
- * <p>A program first prepares some pages, and then makes the <em>tested call</em>, a system call or a memory access.
- * The later calls only examine its effect: they observe the pages, swap them out, and read them back. The behaviour
- * covers the tested call and these later calls.
- *
- * <p>Return values and page contents come from the calls themselves. Page states and counters come from the special
- * call {@code observe}, which reads pagemap and files such as smaps and vmstat. {@link ObservedFiles} parses those.
+ * Extracts a {@link Behaviour} from a trace. The calls after the tested one observe, swap out and read back its pages.
  */
 final class BehaviourReader {
     private static final String RESULT_PREFIX = "result of ";
-    /** An observable that is present only if the program ended early. */
     private static final Observable EARLY_END = new Observable(Category.RESULT, "end of the program", "");
 
     private final Program program;
     private final Trace trace;
 
-    /** What has been read so far, in the order of observation. */
     private final Map<Observable, String> values = new LinkedHashMap<>();
 
     private final List<PageState> pages = new ArrayList<>();
 
-    /** Parses files such as smaps, and puts what it finds into {@link #values}. */
     private final ObservedFiles files;
 
-    /** @param startCounters the kernel's counters before the tested call */
     BehaviourReader(Program program, Trace trace, Map<String, Long> startCounters) {
         this.program = program;
         this.trace = trace;
         this.files = new ObservedFiles(program, startCounters, values);
     }
 
-    /** Returns the behaviour from the call with this number on. Calls count from 1. */
+    /** Calls count from 1. */
     Behaviour readFrom(int testedCall) {
         addCalls(testedCall);
         removeIncomparable(program.calls().get(testedCall - 1).type());
@@ -72,7 +60,6 @@ final class BehaviourReader {
                 addResult(call, completion.seen(), /* label= */ "");
                 addAccesses(call, completion.seen(), /* when= */ "");
             } else {
-                // The later calls read the pages back once they have been swapped out.
                 addResult(call, completion.seen(), "(" + call + ") after swap-out");
                 addAccesses(call, completion.seen(), " after swap-out");
             }
@@ -86,13 +73,11 @@ final class BehaviourReader {
                 .forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
-    /** Adds a call's return value. {@code label} tells it from the results of other calls of the same type. */
     private void addResult(Call call, Observation seen, String label) {
         String result = seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result());
         values.put(new Observable(Category.RESULT, RESULT_PREFIX + call.type().text(), label), result);
     }
 
-    /** Adds what a call has seen in each of its pages, as in "load of page 3 in A", followed by {@code when}. */
     private void addAccesses(Call call, Observation seen, String when) {
         // A call names its first page either by address (va) or by file offset (off), and the other one is 0.
         int firstPage = call.va() + call.get(Arg.OFF);
@@ -104,11 +89,7 @@ final class BehaviourReader {
         }
     }
 
-    /**
-     * Describes an access to a page by its fault. If there was no fault, describes the data and the MTE tag that were
-     * read from the one granule (16 bytes) that the call names. The other granules are left out, because a separate
-     * check compares them with the specification.
-     */
+    /** Describes only the granule that the call names: a separate check compares the others with the specification. */
     private static String describeAccess(Call call, Observation.Access access) {
         if (access.fault() != Observation.Fault.NONE) {
             return access.fault().toString();
@@ -131,14 +112,12 @@ final class BehaviourReader {
             values.keySet().removeIf(observable -> Smaps.HUGETLB_SHARING.contains(observable.name()));
         }
         if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
-            // The pages that this type of call picks vary. So keep only its return value, and whether the program ended
-            // early.
+            // The pages that this type of call picks vary.
             String result = RESULT_PREFIX + tested.text();
             values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(EARLY_END));
         }
     }
 
-    /** Processes are named by letters: A, B and C. */
     private static String processName(int mm) {
         return Arg.MM.text(mm);
     }

@@ -13,28 +13,19 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The states of a test program's pages, in a form that can be compared between a patched kernel and the <em>base</em>,
- * the same kernel without the patch. Each page has a set of <em>facts</em>, short texts that each state one property,
- * such as {@code PTE write yes} or {@code swap entry exclusive}. Frame and slot numbers are left out, since they differ
- * between kernels.
+ * Page facts, such as {@code PTE write yes}, without frame and slot numbers, which differ between kernels.
  *
- * @param visible the facts that a process can read, for example in pagemap. The key is the process and the page
- * @param internal the facts that pagetwin's QEMU plugin reads from the kernel's memory after a call that reports on
- *     pages. The key is the number of the call, the process and the address. A call has no entries if the kernel was
- *     still busy after it
+ * @param visible what a process can read, by process and page
+ * @param internal what the QEMU plugin reads, by call, process and address; none if the kernel was still busy
  */
 public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
-    /**
-     * Collects the facts from the trace of one run. Only {@code observe} calls report on pages. The first {@code after}
-     * calls of the program are skipped.
-     */
+    /** Skips the first {@code after} calls. */
     public static ComparablePages of(Program program, Trace trace, int after) {
         ComparablePages facts = new ComparablePages(new TreeMap<>(), new TreeMap<>());
         for (int number = after + 1; number <= program.calls().size(); number++) {
             for (PageState page : PageState.of(program, trace, number)) {
                 facts.visible.put(page.mm() + " " + page.page(), page.comparableLines());
             }
-            // The plugin's snapshot of the kernel after this call.
             GuestState state = trace.states().get(number);
             if (state != null && reportsPages(program.calls().get(number - 1))) {
                 facts.addInternal(number, state);
@@ -53,10 +44,6 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         }
     }
 
-    /**
-     * The internal facts of one PTE. A present page has the flags of its page frame. If the page is swapped out or in
-     * the swap cache, the facts also include the state of its swap slot.
-     */
     private static Set<String> factsOf(GuestState.Mapping mapping, GuestState state) {
         Set<String> facts = new TreeSet<>();
         // For a present page this is NO_SLOT, until the loop below replaces it with the frame's entry in the swap
@@ -82,14 +69,12 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         return facts;
     }
 
-    /** These facts without those that only the plugin can read. */
     public ComparablePages visibleOnly() {
         return new ComparablePages(visible, Map.of());
     }
 
     /**
-     * Compares these facts, from the patched kernel, with those of the base. Returns {@code +fact} if a page has a fact
-     * only on the patched kernel, and {@code -fact} if only on the base. A page that either side lacks is skipped.
+     * {@code +fact} if only the patched kernel has it, {@code -fact} if only the base. Skips pages that either lacks.
      */
     public SortedSet<String> differencesFrom(ComparablePages base) {
         SortedSet<String> differences = new TreeSet<>();
@@ -108,7 +93,6 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         });
     }
 
-    /** The facts that any of the pages has. */
     public SortedSet<String> ofAnyPage() {
         SortedSet<String> facts = new TreeSet<>();
         visible.values().forEach(facts::addAll);

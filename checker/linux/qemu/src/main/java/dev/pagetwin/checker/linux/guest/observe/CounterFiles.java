@@ -7,32 +7,21 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Reads and parses the counters in a guest's files in /proc and /sys. Each file is read once, when it is first needed.
- */
+/** Parses the counters in a guest's /proc and /sys. Each file is read once, when first needed. */
 final class CounterFiles {
     static final String VMSTAT = "/proc/vmstat";
     static final String MEMINFO = "/proc/meminfo";
     static final String SLABINFO = "/proc/slabinfo";
 
-    /**
-     * Matches a key (group 1) and its number (group 2). The key includes its delimiter, and has one of three forms:
-     *
-     * <ul>
-     *   <li>empty, for a number at the start of a line;
-     *   <li>a line's first word and a colon or space: "MemFree:" in "MemFree: 12", or "pgfault " in "pgfault 7";
-     *   <li>a NUMA node anywhere in a line: "N0=" in "total=8 N0=8".
-     * </ul>
-     */
+    /** A key with its delimiter, and its number. Keys are like "MemFree:", "pgfault " and "N0=", or empty. */
     private static final Pattern ENTRY = Pattern.compile("(?m)(^|^[^\\s:=]++[: ]|(?<= )N\\d=) *(-?\\d+)(?!\\S)");
 
     /** {@code /proc/vmstat} shows a negative counter as 0, but {@code vm.stat_refresh} logs its true value. */
     private static final Pattern NEGATIVE_VMSTAT = Pattern.compile("vmstat_refresh: (\\w+ )(-\\d+)");
 
     /**
-     * The number of top bits of a 64-bit counter that {@link #number} overwrites by sign extension. No real amount is
-     * large enough to need these bits. They are unreliable in a negative counter: the kernel may convert it to kB with
-     * an unsigned right shift, which fills them with zeros.
+     * Top bits that no real amount needs. {@link #number} sign-extends over them, because the kernel may convert a
+     * negative counter to kB with an unsigned shift.
      */
     private static final int UNUSED_BITS = 16;
 
@@ -42,30 +31,26 @@ final class CounterFiles {
     private final Map<String, String[]> wordsByPath = new HashMap<>();
 
     /**
-     * @param reader takes a path and returns the file's text, or an empty string if there is no such file
-     * @param console the kernel's log from just before the files are read. It has the true values of negative counters
+     * @param reader returns an empty string if there is no such file
+     * @param console the log from just before the files are read, with the true values of negative counters
      */
     CounterFiles(UnaryOperator<String> reader, String console) {
         this.reader = reader;
         this.console = console;
     }
 
-    /** Returns a file's numbers in their order. The keys are as in {@link #ENTRY}, and so include the delimiter. */
+    /** In the file's order. The keys include their delimiter. */
     Map<String, Long> entries(String path) {
         return entriesByPath.computeIfAbsent(path, this::parse);
     }
 
-    /**
-     * Returns the number that a term of a sum refers to, or 0 if the file lacks it. The term names a file, and either a
-     * key or a column in it. The term's factor is not applied.
-     */
+    /** The term's number without its factor, or 0 if the file lacks it. */
     long value(LeakCounter.Term term) {
         if (!term.isColumn()) {
             return entries(term.path()).getOrDefault(term.key(), 0L);
         }
         String[] words = wordsByPath.computeIfAbsent(
                 term.path(), path -> reader.apply(path).strip().split("\\s+"));
-        // A column has a key such as "$3", which means the third word of the file.
         int column = Integer.parseInt(term.key().substring(1));
         return column <= words.length ? number(words[column - 1]) : 0;
     }
@@ -100,10 +85,7 @@ final class CounterFiles {
         }
     }
 
-    /**
-     * Returns the number at the start of a text, or 0 if there is none. If the kernel has printed a negative counter
-     * as a huge unsigned number, the result is the negative value.
-     */
+    /** The number that starts a text, or 0. A negative counter that was printed as unsigned comes out negative. */
     static long number(String text) {
         boolean negative = text.startsWith("-");
         long value = 0;

@@ -13,14 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Defines the counters that reveal the leak of a resource, such as swap slots or pinned pages. Many add up several of
- * the kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. Each part of such a sum is a
- * {@link Term}, which has a factor, the path of a file, and the key before the number in that file.
- *
- * <p>On a correct kernel, a <em>balanced</em> counter returns to its old value after a test program. A <em>cached</em>
- * counter may grow while a cache fills, but not for ever.
- *
- * <p>The names of these counters must not change, because saved counterexamples and lists of known failures use them.
+ * The counters of resources such as swap slots. Their names must not change: counterexamples and baselines use them.
  */
 final class CounterSums {
     /** The bytes that are still charged to removed cgroups. */
@@ -29,7 +22,6 @@ final class CounterSums {
     /** The file with the number of pages that the RAM disk (brd) holds. */
     static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
-    /** The prefix for a leak that makes a counter decrease, as in "decrements of swap slots". */
     static final String DECREMENTS = "decrements of ";
 
     private static final String COMMITTED = "committed memory";
@@ -39,10 +31,7 @@ final class CounterSums {
     static final Map<String, String> NAMED_DECREASES =
             Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
 
-    /**
-     * The keys in meminfo and vmstat that exist only in some kernel configurations. A key includes its delimiter: a
-     * colon in meminfo, and a space in vmstat.
-     */
+    /** The keys in meminfo and vmstat that exist only in some kernel configurations. */
     static final Set<String> OPTIONAL_KEYS =
             Set.of("Hugetlb:", "HardwareCorrupted:", "nr_zspages ", "pgalloc_dma ", "pgalloc_dma32 ");
 
@@ -52,7 +41,7 @@ final class CounterSums {
         return NAMED_DECREASES.getOrDefault(quantity, DECREMENTS + quantity);
     }
 
-    /** Returns the counters. Those that identify a leak best come first. {@code pageSize} is in bytes. */
+    /** The counters that identify a leak best come first. {@code pageSize} is in bytes. */
     static List<LeakCounter> all(int pageSize) {
         List<LeakCounter> counters = new ArrayList<>(ofPagesAndSwap());
         counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
@@ -109,7 +98,6 @@ final class CounterSums {
                         removedCgroups("memory.swap.current", /* key= */ "")));
     }
 
-    /** The two sizes of huge pages are in kB. */
     private static List<LeakCounter> ofHugetlb(int contpteKb, int pmdKb) {
         return List.of(
                 balanced(
@@ -128,8 +116,7 @@ final class CounterSums {
     }
 
     /**
-     * Adds up the counters of all NUMA nodes. This catches a kernel that counts a page on one node, and later subtracts
-     * it on another. The second node's counter goes negative, but is printed as 0. So the sum grows.
+     * Catches a page counted on one node and subtracted on another: the negative counter prints as 0, so the sum grows.
      */
     private static LeakCounter pagesOfNodes() {
         List<Term> terms = new ArrayList<>();
@@ -143,11 +130,8 @@ final class CounterSums {
     }
 
     /**
-     * The memory that nothing explains, in kB: the pages that were allocated, minus those that were freed, minus every
-     * use that the kernel counts. {@code MemFree} would be less exact, because it depends on how many free pages the
-     * per-CPU lists hold. {@code pageSize} is in bytes.
-     *
-     * <p>For example, this counter reveals a new folio whose last reference was not dropped.
+     * Allocated minus freed pages, minus every use that the kernel counts, in kB. {@code MemFree} would be less exact,
+     * because it depends on the per-CPU lists. {@code pageSize} is in bytes.
      */
     static LeakCounter unaccounted(int pageSize) {
         int pageKilobytes = pageSize / 1024;
@@ -167,12 +151,9 @@ final class CounterSums {
     }
 
     /**
-     * A term that subtracts the kernel's own page tables, which pagetwin's QEMU plugin counts. {@code unitsPerTable} is
-     * 1 for a sum in pages, and the size of a page in kB for a sum in kB.
-     *
-     * <p>They must be subtracted because they grow on a correct kernel: the stack of each new thread takes fresh
-     * vmalloc space until the next purge, and the page tables for that space are never freed. Newer kernels include
-     * them in the counter of page tables. Older kernels do not count them anywhere.
+     * The kernel's own page tables, which the QEMU plugin counts, grow on a correct kernel: each new thread's stack
+     * takes fresh vmalloc space until the next purge, and its tables are never freed. Only newer kernels count them.
+     * {@code unitsPerTable} is 1 for a sum in pages, and the page size in kB for a sum in kB.
      */
     private static Term minusKernelTables(int unitsPerTable) {
         return new Term(-unitsPerTable, Protocol.KERNEL_PAGE_TABLES, "");
@@ -194,11 +175,7 @@ final class CounterSums {
         return new Term(1, CounterFiles.VMSTAT, "nr_" + key + " ");
     }
 
-    /**
-     * A number in a file of {@code /cgroup/others}. A program that calls {@code cgroup.move} gets a second cgroup below
-     * that directory, which is later removed. The parent stays, and so counts what the removed cgroups have left
-     * behind.
-     */
+    /** The parent of the cgroups of {@code cgroup.move} outlives them, and so counts what they leave behind. */
     private static Term removedCgroups(String file, String key) {
         return new Term(1, "/cgroup/others/" + file, key);
     }
@@ -208,7 +185,6 @@ final class CounterSums {
         return new Term(1, "/cgroup/programs/hugetlb." + size + "." + file, key);
     }
 
-    /** A counter of the hugetlb pool with pages of this size. */
     private static Term hugetlbPool(int kilobytes, String file) {
         return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + file, "");
     }

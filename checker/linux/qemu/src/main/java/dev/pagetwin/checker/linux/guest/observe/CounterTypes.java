@@ -15,17 +15,15 @@ final class CounterTypes {
     private static final List<TypeRule> TYPE_RULES = readTypeRules();
     private static final Map<String, Type> TYPES_BY_QUANTITY = new ConcurrentHashMap<>();
 
-    /** A line of {@code counters.txt}: the counters whose quantity matches the pattern have this type. */
     private record TypeRule(Type type, Pattern quantities) {}
 
     private CounterTypes() {}
 
-    /** A counter of one term, with the type that {@code counters.txt} gives it. */
     static LeakCounter counterOf(String quantity, Term term) {
         return LeakCounter.rising(quantity, TYPES_BY_QUANTITY.computeIfAbsent(quantity, CounterTypes::typeOf), term);
     }
 
-    /** Returns the type from the first matching rule. A counter without a rule only has to stay at 0 or above. */
+    /** The first matching rule wins. A counter without a rule only has to stay at 0 or above. */
     private static Type typeOf(String quantity) {
         for (TypeRule rule : TYPE_RULES) {
             if (rule.quantities().matcher(quantity).matches()) {
@@ -35,7 +33,7 @@ final class CounterTypes {
         return Type.UNCONSTRAINED;
     }
 
-    /** Parses {@code counters.txt}. Each line has a type, a space, and a regular expression for quantities. */
+    /** Each line has a type, a space, and a regular expression for quantities. */
     private static List<TypeRule> readTypeRules() {
         List<TypeRule> rules = new ArrayList<>();
         for (String line : Resource.text(CounterTypes.class, "counters.txt").split("\n")) {

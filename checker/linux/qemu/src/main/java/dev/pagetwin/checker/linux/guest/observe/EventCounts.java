@@ -4,11 +4,7 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.stream.Stream;
 
-/**
- * Tells whether certain events, such as a swap-out or a THP split, have happened in a guest's kernel since boot. The
- * answers come from the counters in /proc and /sys. Each file is read only once, so the guest must not run a test while
- * this object is in use.
- */
+/** Tells which events have happened since boot. Files are read once, so no test may run while this is in use. */
 public final class EventCounts {
     private final CounterFiles files;
     private final int pageSize;
@@ -21,7 +17,7 @@ public final class EventCounts {
     }
 
     /**
-     * Whether the kernel counts events at all, which requires {@code CONFIG_VM_EVENT_COUNTERS}.
+     * Requires {@code CONFIG_VM_EVENT_COUNTERS}.
      *
      * @throws GuestException if QEMU fails
      */
@@ -30,38 +26,22 @@ public final class EventCounts {
         return files.entries(CounterFiles.VMSTAT).containsKey("pswpout ");
     }
 
-    /**
-     * Whether at least one of these events of {@code /proc/vmstat} has happened.
-     *
-     * @throws GuestException if QEMU fails
-     */
+    /** @throws GuestException if QEMU fails */
     public boolean happenedInVmstat(String... events) {
         return Stream.of(events).anyMatch(event -> isPositive(CounterFiles.VMSTAT, event + " "));
     }
 
-    /**
-     * Whether at least one of these events has happened to a THP of this order.
-     *
-     * @throws GuestException if QEMU fails
-     */
+    /** @throws GuestException if QEMU fails */
     public boolean happenedAtOrder(int order, String... events) {
         return Stream.of(events).anyMatch(event -> isPositive(thpFile(order, event), /* key= */ ""));
     }
 
-    /**
-     * Whether the kernel has a counter of this event for THPs of this order.
-     *
-     * @throws GuestException if QEMU fails
-     */
+    /** @throws GuestException if QEMU fails */
     public boolean hasCounterForOrder(int order, String event) {
         return !files.entries(thpFile(order, event)).isEmpty();
     }
 
-    /**
-     * Whether the cgroup in which the test programs run has ever reached {@code memory.max}.
-     *
-     * @throws GuestException if QEMU fails
-     */
+    /** @throws GuestException if QEMU fails */
     public boolean reachedLimit() {
         return isPositive("/cgroup/programs/memory.events", "max ");
     }
@@ -71,7 +51,6 @@ public final class EventCounts {
         return "/sys/kernel/mm/transparent_hugepage/hugepages-" + kilobytes + "kB/stats/" + event;
     }
 
-    /** Whether the number after {@code key} in a file is above 0. The key is empty if the file holds only a number. */
     private boolean isPositive(String path, String key) {
         return files.entries(path).getOrDefault(key, 0L) > 0;
     }

@@ -6,16 +6,12 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 
-/**
- * Lists the cases in which a {@link LeakCounter} keeps moving on a correct kernel while a test program is repeated.
- * Such a drift is no leak.
- */
+/** Lists the cases in which a {@link LeakCounter} drifts on a correct kernel. */
 public final class HarmlessDrifts {
     private HarmlessDrifts() {}
 
-    /** Whether this program may make the counter drift on a correct kernel. */
     public static boolean isPossible(LeakCounter counter, Program program) {
-        Call setup = program.setup(); // the program's settings
+        Call setup = program.setup();
         String path = counter.terms().get(0).path();
         String key = counter.terms().get(0).key();
         // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
@@ -38,8 +34,8 @@ public final class HarmlessDrifts {
         if (setup.has(Arg.HUGETLB) && path.startsWith(SysfsCounters.THP)) {
             return true;
         }
-        // With the setting KMEM, kernel memory is charged to cgroups. Each new slab then allocates a kmalloc object for
-        // its cgroup pointers, which lives as long as the slab. Also, objects that stay in a cache stay charged.
+        // With KMEM, each new slab allocates a kmalloc object for its cgroup pointers, which lives as long as the slab.
+        // Also, objects that stay in a cache stay charged.
         boolean movedByCharging =
                 path.startsWith(CounterCatalog.KMALLOC_SLABS) || path.equals(CounterSums.REMOVED_CHARGES.path());
         return setup.has(Arg.KMEM) && movedByCharging;

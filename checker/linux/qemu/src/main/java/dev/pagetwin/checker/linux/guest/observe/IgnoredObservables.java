@@ -6,10 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * The observables that a {@link Behaviour} leaves out, which the resource {@code ignored.txt} lists. In that file, an
- * unindented line has regular expressions for names, separated by {@code " | "}. An indented line gives the reason.
- */
+/** Reads {@code ignored.txt}: an unindented line has regexes separated by {@code " | "}, an indented one the reason. */
 final class IgnoredObservables {
     private static final Pattern IGNORED = Pattern.compile(Resource.text(IgnoredObservables.class, "ignored.txt")
             .lines()
@@ -17,7 +14,6 @@ final class IgnoredObservables {
             .map(line -> line.replace(" | ", "|"))
             .collect(Collectors.joining("|")));
 
-    /** Caches whether a name matches {@link #IGNORED}. */
     private static final Map<String, Boolean> IS_IGNORED = new ConcurrentHashMap<>();
 
     private IgnoredObservables() {}

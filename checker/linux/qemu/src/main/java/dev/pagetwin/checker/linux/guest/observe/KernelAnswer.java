@@ -11,15 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 
-/**
- * Turns the trace of a litmus test's run on a real kernel into a {@link RunOutcome}. A litmus test is a short program
- * of system calls and memory accesses, with assertions about what these calls see. The outcome holds the <em>facts</em>
- * of each call: named values such as its result, the data that it read, or the bits of a page's PTE.
- */
+/** Turns the trace of a litmus test on a real kernel into a {@link RunOutcome}. */
 public final class KernelAnswer {
     private KernelAnswer() {}
 
-    /** Collects the facts of the calls with these numbers, which count from 1. */
+    /** The numbers of calls count from 1. */
     public static RunOutcome of(Program program, Trace trace, List<Integer> numbers) {
         return of(
                 program,
@@ -30,10 +26,7 @@ public final class KernelAnswer {
                         .toList());
     }
 
-    /**
-     * As {@link #of(Program, Trace, List)}, but the caller supplies the facts about pages. {@code pages} takes the
-     * number of a call, and returns one map of facts for each page that the call has observed.
-     */
+    /** {@code pages} takes the number of a call, and returns the facts of each page that it has observed. */
     public static RunOutcome of(
             Program program, Trace trace, List<Integer> numbers, IntFunction<List<Map<String, String>>> pages) {
         return new RunOutcome(numbers.stream()
@@ -51,8 +44,7 @@ public final class KernelAnswer {
         }
         RunOutcome.Facts facts = new RunOutcome.Facts();
         facts.add(RunOutcome.RESULT, Errno.text(completion.seen().result()));
-        // A granule is the 16 bytes that share a tag. A call that reads whole pages names no granule, so its facts
-        // cover the granules that the program writes.
+        // A call that reads whole pages names no granule, so its facts cover the granules that the program writes.
         int[] granules = call.type().takes(Arg.GRANULE)
                 ? new int[] {call.get(Arg.GRANULE)}
                 : RunOutcome.reportedGranules(program);
@@ -70,21 +62,15 @@ public final class KernelAnswer {
                 }
             }
         }
-        // With view=process or view=file, an "observe" call reports on the process's VMAs or on the mapped file.
-        // Behaviour parses such a report into named values.
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
             Behaviour.of(program.firstCalls(number), trace, number, /* startCounters= */ Map.of())
                     .values()
                     .forEach((observable, value) -> addObservable(facts, observable, value));
         }
-        // A fact has a value for each page or granule. If these values are all equal, only one is kept.
         return facts.collapsed();
     }
 
-    /**
-     * Adds a named value as a fact. Names and values in a litmus test are single words, so the spaces must go. For
-     * example, "VmLck in status" with the value "4 kB" becomes "VmLck-in-status" with "4kB".
-     */
+    /** Names and values in a litmus test are single words, so the spaces must go. */
     private static void addObservable(RunOutcome.Facts facts, Observable observable, String value) {
         facts.add(
                 observable.name().replace(' ', '-'), value.replace(" kB", "kB").replace(' ', '|'));

@@ -6,12 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/**
- * Reads the current values of the counters that can reveal a leak, from a guest's files in /proc and /sys.
- *
- * <p>{@link CounterCatalog} lists these counters. Many are a single number in a file. The catalog's <em>sums</em> stand
- * for a resource, and many of them have several terms: for example, swap slots are SwapTotal - SwapFree - SwapCached.
- */
+/** Reads the current values of the counters in a {@link CounterCatalog}. */
 final class LeakCounterReader {
     /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
     private static final Pattern UNCOUNTED_SLABS =
@@ -19,16 +14,14 @@ final class LeakCounterReader {
 
     private LeakCounterReader() {}
 
-    /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
+    /** The counters that identify a leak best come first. */
     static Map<LeakCounter, Long> read(CounterCatalog catalog, CounterFiles files) {
-        // Slab counts are exact only with slab debugging. The setting's file holds a bare number, whose key is empty.
-        // If the file is missing, slab debugging is assumed to be on.
+        // Slab counts are exact only with slab debugging, which is assumed if the file is missing.
         boolean countsSlabs = files.entries(LeakCounter.RED_ZONE_FILE).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();
         for (LeakCounter counter : catalog.sums()) {
-            // The catalog lists the most important slab caches among its sums, so that they come early in the map.
-            // Their values have already been read from slabinfo.
+            // The main slab caches are among the sums, so that they come early in the map.
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
@@ -57,10 +50,6 @@ final class LeakCounterReader {
         return slabs;
     }
 
-    /**
-     * Removes the colon or space from the end of each key, and drops the entries whose name does not match
-     * {@link CounterCatalog#SAFE_NAME}.
-     */
     private static Map<String, Long> withoutDelimiters(Map<String, Long> entries) {
         Map<String, Long> values = new LinkedHashMap<>();
         entries.forEach((key, value) -> {
@@ -72,16 +61,11 @@ final class LeakCounterReader {
         return values;
     }
 
-    /**
-     * Whether a sum can be computed reliably on this kernel. A missing term normally counts as 0. But a difference,
-     * such as allocations minus frees, needs all its terms. If a patch renamed the counter of frees, the difference
-     * would grow for ever and look like a leak.
-     */
+    /** A missing term counts as 0, except in a difference: a renamed counter of frees would look like a leak. */
     private static boolean canAddUp(
             LeakCounter counter, CounterCatalog catalog, CounterFiles files, boolean countsSlabs) {
-        // Unaccounted memory is the allocated memory minus all known uses, so every use must be known. Two cases
-        // prevent that. A kernel without exact slab counts may be a KASAN kernel, and KASAN allocates pages of its own.
-        // A kernel without the file BRD_PAGES does not tell how many pages the RAM disk holds.
+        // Every use of memory must be known. A kernel without exact slab counts may have KASAN, which allocates pages
+        // of its own. Without BRD_PAGES, the RAM disk's pages are unknown.
         if (counter.equals(catalog.unaccounted())
                 && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
             return false;
@@ -90,7 +74,6 @@ final class LeakCounterReader {
         return !isDifference || counter.terms().stream().noneMatch(term -> isMissing(term, files));
     }
 
-    /** Whether the file of a term exists, but lacks a key that every kernel should have. */
     private static boolean isMissing(Term term, CounterFiles files) {
         Map<String, Long> entries = files.entries(term.path());
         return !entries.isEmpty()

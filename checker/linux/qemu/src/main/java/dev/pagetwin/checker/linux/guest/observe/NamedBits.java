@@ -5,11 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/**
- * Names for some bits of a 64-bit word, such as a PTE. {@link PageState} uses them to test and print its words.
- *
- * @param allBits the union of the masks
- */
+/** Names for some bits of a 64-bit word, such as a PTE. */
 record NamedBits(Map<String, Long> maskByName, long allBits) {
     /** Parses names and bit numbers, such as {@code valid=0 user=6}. */
     static NamedBits parse(String text) {
@@ -32,14 +28,12 @@ record NamedBits(Map<String, Long> maskByName, long allBits) {
         return (word & maskByName.getOrDefault(name, 0L)) != 0;
     }
 
-    /** Returns each name with yes or no, according to its bit in the word. */
     Map<String, String> facts(long word) {
         Map<String, String> facts = new LinkedHashMap<>();
         maskByName.keySet().forEach(name -> facts.put(name, isSet(name, word) ? RunOutcome.YES : RunOutcome.NO));
         return facts;
     }
 
-    /** Returns the names of the bits that are set, such as {@code valid|user}. */
     String text(long word) {
         StringJoiner names = new StringJoiner("|").setEmptyValue("empty");
         for (String name : maskByName.keySet()) {

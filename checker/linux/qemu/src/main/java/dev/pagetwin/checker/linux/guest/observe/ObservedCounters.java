@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads the numbers in the files that {@code observe} has reported. Unlike {@link Behaviour}, this leaves none out. */
+/** Reads the numbers in the files that {@code observe} has reported. Unlike {@link Behaviour}, it leaves none out. */
 public final class ObservedCounters {
     private ObservedCounters() {}
 

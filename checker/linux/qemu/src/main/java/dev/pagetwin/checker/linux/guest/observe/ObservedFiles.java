@@ -11,36 +11,22 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Parses the files, such as smaps and vmstat, that the {@code observe} calls of one test program have read. A line
- * normally becomes an {@link Observable} with a value. For a counter of the system, that is its change: if
- * {@code pgfault} in vmstat was 100 at the start and is now 104, then "pgfault in vmstat" has the value "+4".
- *
- * <p>The guest sends the files of a call as one text, with a section for each file: a form feed, a line with the file's
- * name, and then lines with a key and a value. Not every section is a real file. For example:
- *
- * <ul>
- *   <li>{@code range} has the address of the program's pages. It precedes {@code smaps}, and selects the VMAs there;
- *   <li>{@code file} has counters of the file that the program maps.
- * </ul>
+ * Parses the files that {@code observe} calls have read. The guest sends a section for each: a form feed, a line with
+ * its name, and lines with a key and a value. Some are no real files: {@code range} has the address of the program's
+ * pages, and selects the VMAs in the {@code smaps} after it; {@code file} has counters of the mapped file.
  */
 final class ObservedFiles {
-    /** The files whose counters cover the whole machine. */
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
 
-    /** The counters at the start, by names such as "pgfault in vmstat". */
     private final Map<String, Long> startCounters;
 
-    /**
-     * Whether a call of the program works on all of the machine's memory. The effect of such a call depends on the
-     * layout of memory, which differs after each boot. So the counters of the whole machine cannot be compared.
-     */
+    /** The effect of a machine-wide call varies with each boot, so the machine's counters cannot be compared. */
     private final boolean hasMachineWideCall;
 
     private final Map<Observable, String> values;
     private final Map<Observable, Long> counterAmounts = new HashMap<>();
     private final Map<String, Long> absoluteCounters = new LinkedHashMap<>();
 
-    /** @param values the map to which {@link #add} adds the observables */
     ObservedFiles(Program program, Map<String, Long> startCounters, Map<Observable, String> values) {
         this.startCounters = startCounters;
         this.hasMachineWideCall = program.calls().stream()
@@ -48,23 +34,20 @@ final class ObservedFiles {
         this.values = values;
     }
 
-    /** The values of the observables that are counters, as numbers: 4 for "+4". */
     Map<Observable, Long> counterAmounts() {
         return counterAmounts;
     }
 
-    /** The counters as the kernel has printed them, without their values at the start subtracted. */
     Map<String, Long> absoluteCounters() {
         return absoluteCounters;
     }
 
-    /** Adds the files that one call has read. {@code ofProcess} names the calling process, as in "of A". */
+    /** {@code ofProcess} names the calling process, as in "of A". */
     void add(String text, String ofProcess) {
         String range = "";
         for (String section : text.split("\f")) {
             List<String> lines = section.lines().toList();
             String file = lines.isEmpty() ? "" : lines.get(0);
-            // An empty section has no first line to skip.
             List<String> body = lines.subList(Math.min(1, lines.size()), lines.size());
             switch (file) {
                 case "range" -> range = body.get(0);
@@ -86,10 +69,6 @@ final class ObservedFiles {
         putCounter(name, /* where= */ "of the file", CounterFiles.number(value), value);
     }
 
-    /**
-     * Adds one line of a statistics file, as the change since {@code startCounters}. If the line is a bare number, the
-     * counter is named after the file.
-     */
     private void addCounter(String file, String line) {
         boolean hasNoKey = line.indexOf(' ') < 0;
         String name = hasNoKey ? file : ProcLine.key(line) + " in " + file;
@@ -110,10 +89,7 @@ final class ObservedFiles {
         putUnlessIgnored(Category.COUNTER, name, where, text);
     }
 
-    /**
-     * Records a value, unless the resource {@code ignored.txt} excludes the observable from comparisons. An empty value
-     * and "0 kB" are not recorded either, so they compare equal to a missing observable.
-     */
+    /** An empty value and "0 kB" are not recorded, so that they compare equal to a missing observable. */
     private void putUnlessIgnored(Category category, String name, String where, String value) {
         if (!value.isEmpty() && !value.equals("0 kB") && !IgnoredObservables.contains(name)) {
             values.put(new Observable(category, name, where), value);

@@ -11,18 +11,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One page of a test program, as the program's call {@code observe} has reported it. This class derives the page's
- * <em>facts</em>: named values such as {@code present=yes} or {@code mapcount=2}, which a test can make assertions
- * about.
- *
- * <p>A fact can have two special values. {@link RunOutcome#NOTHING} says that there is no such thing: a page without a
- * frame has no NUMA node. {@link RunOutcome#UNKNOWN} says that it cannot be read. For example, pagemap shows a frame
- * only if a PTE maps it, so the flags of an unmapped frame in the swap cache are unknown.
+ * The facts of a page that {@code observe} has reported. {@link RunOutcome#NOTHING} says that there is no such thing,
+ * and {@link RunOutcome#UNKNOWN} that it cannot be read, like the flags of a frame that no PTE maps.
  *
  * @param program the program's calls, up to and including the {@code observe}
- * @param state the page's bits from its PTE, pagemap and kpageflags. {@code state.has("present")} says that a PTE maps
- *     a frame, and {@code state.has("resident")} that mincore(2) finds the page in memory
- * @param descriptor the raw value of the page's PTE, or of its PMD mapping
+ * @param descriptor the raw PTE or PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
  * @param order the order of the page's folio, unless the kernel {@link #lacksPagemap}. Only
  *     {@code view=each} reports it
@@ -30,13 +23,10 @@ import java.util.Map;
 public record ObservedPage(Program program, PageState state, long descriptor, long frameOrSwapEntry, long order) {
     private static final int SWAP_TYPE_MASK = 0x1f;
 
-    /**
-     * The swap types below this number are real devices. Higher types encode PTE markers, migration entries and the
-     * like.
-     */
+    /** Higher swap types encode PTE markers, migration entries and the like. */
     private static final int SWAP_DEVICES = 16;
 
-    /** The pages that the call with this number, counted from 1, has reported. No page is listed twice. */
+    /** {@code number} counts calls from 1. No page is listed twice. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
         long[] descriptorByBasePage = trace.pageTables(number);
         long[] encodedStates = trace.pageStates(number);
@@ -45,7 +35,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         }
         List<PageState> states = PageState.of(program, trace, number);
         Program soFar = program.firstCalls(number);
-        // A program on hugetlb numbers its pages in huge pages. In other programs this order is 0.
+        // A program on hugetlb numbers its pages in huge pages.
         int hugetlbOrder = program.setup().get(Arg.HUGETLB);
         Map<Integer, ObservedPage> firstReportByPage = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
@@ -58,12 +48,10 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return List.copyOf(firstReportByPage.values());
     }
 
-    /** Returns a call of the given type, made by this page's process on just this page. */
     public Call call(CallType type) {
         return Call.of(type).with(Arg.MM, state.mm()).with(Arg.VA, state.page());
     }
 
-    /** The facts of the page's PTE, pagemap entry and frame, by name. Those that could not be read are unknown. */
     public Map<String, String> facts() {
         Map<String, String> facts = state.pteFacts(descriptor);
         facts.putAll(pagemapFactsOrUnknown());
@@ -96,7 +84,6 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
-    /** The facts of the page's frame. Without a frame, there is no node and no order. */
     public Map<String, String> frameFacts(boolean hasFrame) {
         Map<String, String> facts = state.flagFacts();
         facts.put("mapcount", Long.toString(state.mapcount()));
@@ -105,7 +92,6 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
-    /** The order of the folio that is mapped at this page, as the value of a fact. */
     public String mappedOrder() {
         if (lacksPagemap()) {
             return RunOutcome.UNKNOWN;
@@ -113,7 +99,6 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return state.has("present") ? Long.toString(order) : RunOutcome.NOTHING;
     }
 
-    /** The NUMA node of a page that has a frame, as the value of a fact. */
     public String node() {
         if (state.node() >= 0) {
             return Long.toString(state.node());
@@ -122,7 +107,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return state.has("zero") || state.has("special") ? RunOutcome.NOTHING : RunOutcome.UNKNOWN;
     }
 
-    /** Whether the kernel lacks the files pagemap and kpageflags. The guest signals that with a negative order. */
+    /** The guest sends a negative order if the kernel lacks pagemap and kpageflags. */
     private boolean lacksPagemap() {
         return order < 0;
     }
@@ -135,21 +120,16 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         if (state.has("resident")) {
             return true;
         }
-        // mincore(2) has found no frame, but it overlooks frames whose data is not yet valid. Such a frame is either
-        // still being read from swap, or belongs to the file and was left uninitialised by fallocate(2).
+        // mincore(2) overlooks frames that are still being read from swap, or that fallocate(2) left uninitialised.
         boolean swapReadMayBeRunning = hasSwapEntry() && EarlierCalls.mayBeReadingSwap(program);
         return swapReadMayBeRunning || mayBeOnlyInFile();
     }
 
-    /** Whether the PTE refers to a swap slot. */
     public boolean hasSwapEntry() {
         return state.has("swapped") && (frameOrSwapEntry & SWAP_TYPE_MASK) < SWAP_DEVICES;
     }
 
-    /**
-     * Whether the page has an empty PTE, but may lie in a mapping of the program's file. The file can then hold the
-     * page's data in a frame or a swap slot.
-     */
+    /** Whether the PTE is empty, but the program's file may hold the page in a frame or a swap slot. */
     public boolean mayBeOnlyInFile() {
         if (state.has("present") || hasSwapEntry() || !state.hasVma()) {
             return false;

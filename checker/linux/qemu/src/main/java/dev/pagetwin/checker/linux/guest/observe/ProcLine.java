@@ -4,7 +4,6 @@ package dev.pagetwin.checker.linux.guest.observe;
 final class ProcLine {
     private ProcLine() {}
 
-    /** Returns a line of a /proc file up to its first colon or space. */
     static String key(String line) {
         int end = 0;
         while (end < line.length() && line.charAt(end) != ':' && line.charAt(end) != ' ') {
@@ -13,7 +12,6 @@ final class ProcLine {
         return line.substring(0, end);
     }
 
-    /** Returns what follows the {@link #key} of a line. */
     static String value(String line) {
         return line.substring(Math.min(line.length(), key(line).length() + 1)).strip();
     }

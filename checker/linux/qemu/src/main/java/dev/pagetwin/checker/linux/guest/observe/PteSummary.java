@@ -1,15 +1,10 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
-/**
- * Turns a raw arm64 descriptor, which is a PTE or a PMD mapping, into the summary that {@link PageState#pte} holds. The
- * summary has no frame number. It keeps the permission and state bits in their places, and adds two bits of its own:
- * {@code non-present} and {@code block}.
- */
+/** Reduces an arm64 descriptor to its permission and state bits, and adds {@code non-present} and {@code block}. */
 final class PteSummary {
     static final NamedBits BITS = NamedBits.parse(
             "valid=0 non-present=1 user=6 read-only=7 young=10 write=51 cont=52 sw-dirty=55 special=56 block=63");
 
-    /** Set in a descriptor that the hardware uses, and in its summary. */
     private static final long VALID = 1;
 
     /** Set in a valid descriptor of a page, and clear in that of a block. */
@@ -18,7 +13,6 @@ final class PteSummary {
     /** The whole summary of a swap entry, a marker or a {@code PROT_NONE} PTE, whose bits are up to Linux. */
     static final long NON_PRESENT = 1 << 1;
 
-    /** Set in the summary of a block descriptor, such as a PMD mapping. */
     private static final long BLOCK = 1L << 63;
 
     private PteSummary() {}

@@ -4,20 +4,16 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lists the counters of THP, KSM and the swap devices that can reveal a leak. Each is one number in a file. */
+/** Lists the counters of THP, KSM and the swap devices that can reveal a leak. */
 final class SysfsCounters {
     static final String THP = "/sys/kernel/mm/transparent_hugepage/";
     static final String ZRAM = "/sys/block/zram";
 
-    /** The zram devices that programs swap to. The last one has a backing device. */
     private static final int ZRAM_DEVICES = 3;
 
     private SysfsCounters() {}
 
-    /**
-     * Returns the counters in sysfs and of the swap devices. Reading a file costs a round trip to the guest, so only
-     * two sizes of THP are read: the size of a contiguous PTE block, and the size of a PMD.
-     */
+    /** Each file costs a round trip to the guest, so only THPs of contpte and PMD size are read. */
     static List<LeakCounter> all(int pageSize) {
         List<LeakCounter> counters = new ArrayList<>();
         for (int kilobytes : List.of(CounterSums.contpteKilobytes(pageSize), CounterSums.pmdKilobytes(pageSize))) {
@@ -33,11 +29,7 @@ final class SysfsCounters {
         return counters;
     }
 
-    /**
-     * Returns the counters that the swap devices keep. The columns of their files are described in
-     * Documentation/admin-guide/blockdev/zram.rst and proc_swaps(5). {@code Term.inColumn(path, n)} is the n-th word of
-     * the file, counted from 1.
-     */
+    /** The columns are described in Documentation/admin-guide/blockdev/zram.rst and proc_swaps(5). */
     private static List<LeakCounter> swapDeviceCounters() {
         List<LeakCounter> counters = new ArrayList<>();
         // The five words of the heading come first, so the first device's "Used" is the ninth word.
@@ -51,7 +43,6 @@ final class SysfsCounters {
             counters.add(CounterTypes.counterOf("same_pages" + suffix, Term.inColumn(path, 6)));
             counters.add(CounterTypes.counterOf("huge_pages" + suffix, Term.inColumn(path, 8)));
         }
-        // Only the last device, zram2, has a backing device.
         counters.add(CounterTypes.counterOf("bd_count in zram2/bd_stat", Term.inColumn(ZRAM + "2/bd_stat", 1)));
         return counters;
     }

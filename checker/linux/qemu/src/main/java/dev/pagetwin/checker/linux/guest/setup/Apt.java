@@ -13,11 +13,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Downloads and unpacks Debian packages without installing them, so no root is needed. One object serves one suite (a
- * Debian release) and one architecture. {@link AptCommands} runs the host's apt, and {@link AptOutput} parses what it
- * prints.
- */
+/** Downloads and unpacks Debian packages of one suite and architecture, without installing them or needing root. */
 final class Apt {
     private static final Comparator<Boolean> TRUE_FIRST = Comparator.reverseOrder();
 
@@ -26,7 +22,6 @@ final class Apt {
     private final AptCommands commands;
     private final Consumer<String> progress;
 
-    /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
     Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
         this.suite = suite;
@@ -34,13 +29,10 @@ final class Apt {
         this.commands = new AptCommands(directory, suite, architecture, mirror, progress);
     }
 
-    /** A package version available from apt. */
     record PackageVersion(String name, String version) {}
 
-    /** One download: a summary line for the user, the number of packages, and their total size. */
     record Fetched(String summary, int packages, long bytes) {}
 
-    /** Picks the files that are worth keeping from unpacked packages, and puts them into the directory {@code to}. */
     @FunctionalInterface
     interface FilePicker {
         /** @throws IOException if the package's files cannot be copied */
@@ -52,7 +44,6 @@ final class Apt {
                 .isEmpty();
     }
 
-    /** Throws {@link SetupException} if the host lacks apt or dpkg. */
     static void requireAvailable() {
         if (!isAvailable()) {
             throw new SetupException("found no apt to fetch Debian's packages with; "
@@ -60,7 +51,6 @@ final class Apt {
         }
     }
 
-    /** The host's dpkg architecture name. {@code scratch} is a directory for temporary files. */
     static String hostArchitecture(Path scratch) {
         return new Subprocess("dpkg", "--print-architecture")
                 .run(scratch, Duration.ofMinutes(1))
@@ -68,21 +58,17 @@ final class Apt {
                 .strip();
     }
 
-    /**
-     * Downloads packages with their dependencies, and unpacks them. The directory {@code target} is then replaced with
-     * the files that {@code picker} puts there.
-     */
+    /** Replaces the directory {@code target} with the files that {@code picker} puts there. */
     Fetched fetchWithDependencies(List<String> names, Path target, FilePicker picker) {
         List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
-        // Messages name the first package of the list, so the first requested package is moved to the front.
+        // Messages name the first package of the list.
         String mainName = names.get(0);
         wanted.sort(Comparator.comparing(candidate -> candidate.name().equals(mainName), TRUE_FIRST));
         return fetchExactly(wanted, target, picker);
     }
 
     /**
-     * As {@link #fetchWithDependencies}, but downloads exactly these versions, without their dependencies. Messages
-     * name the first package.
+     * Downloads no dependencies. Messages name the first package.
      *
      * @throws SetupException if a package cannot be fetched or unpacked
      */
@@ -101,7 +87,6 @@ final class Apt {
         return new Fetched(describe(wanted) + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
     }
 
-    /** Returns a text of the form {@code NAME VERSION and 3 more from trixie-security}. */
     private String describe(List<PackageVersion> packages) {
         PackageVersion first = packages.get(0);
         String more = packages.size() == 1 ? "" : " and " + (packages.size() - 1) + " more";
@@ -110,7 +95,6 @@ final class Apt {
         return first.name() + " " + first.version() + more + " from " + archive;
     }
 
-    /** Unpacks packages into one directory without installing them. */
     static void unpack(List<Path> packages, Path to, Path scratch) {
         for (Path archive : packages) {
             new Subprocess("dpkg-deb", "-x", archive.toString(), to.toString())
@@ -119,14 +103,11 @@ final class Apt {
         }
     }
 
-    /** These packages and their transitive dependencies. */
     List<PackageVersion> withDependencies(List<String> names) {
         return AptOutput.packagesToInstall(commands.simulateInstall(names));
     }
 
-    /**
-     * Every version of the {@code linux-*} packages whose names match. A suite may have several versions of a package.
-     */
+    /** Every version of the matching {@code linux-*} packages; a suite may have several. */
     List<PackageVersion> kernelPackagesMatching(Pattern names) {
         Stream<String> kernelPackages =
                 commands.query("apt-cache pkgnames linux-", List.of()).lines();
@@ -135,14 +116,11 @@ final class Apt {
     }
 
     /**
-     * Returns the package {@code name} and the {@code linux-*} packages on which it depends, directly or not. The
-     * result has only the packages that match {@code wantedNames}, each in its newest version. It is empty if
-     * {@code name} is unknown.
+     * The newest versions of {@code name} and its transitive {@code linux-*} dependencies that match; empty if unknown.
      */
     List<PackageVersion> withKernelDependencies(String name, Pattern wantedNames) {
         List<PackageVersion> found = new ArrayList<>();
         List<String> queue = new ArrayList<>(List.of(name));
-        // A breadth-first search: the loop appends each new dependency to the queue, and removes nothing.
         for (int i = 0; i < queue.size(); i++) {
             String description = commands.query("apt-cache show --no-all-versions", List.of(queue.get(i)));
             // The description is of the newest version of the package, and is empty if the package is unknown.

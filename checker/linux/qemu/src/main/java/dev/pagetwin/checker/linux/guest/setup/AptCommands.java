@@ -9,13 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Runs the host's apt commands for {@link Apt}, with a private {@link AptConfiguration} for one suite (a Debian
- * release) and one architecture. The first question to apt fetches the suite's package lists, and apt verifies all
- * downloads against their signatures.
- */
+/** Runs the host's apt with a private {@link AptConfiguration}. apt verifies all downloads against their signatures. */
 final class AptCommands {
-    /** The words in apt's error line if a package list is past its Valid-Until date. */
     private static final String EXPIRED = "is expired";
 
     static final Duration TIMEOUT = Duration.ofMinutes(15);
@@ -27,7 +22,6 @@ final class AptCommands {
     private final Consumer<String> progress;
     private boolean hasPackageLists;
 
-    /** Keeps apt's state in {@code directory}, and tells {@code progress} when it fetches the package lists. */
     AptCommands(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
         this.suite = suite;
@@ -45,26 +39,19 @@ final class AptCommands {
         }
     }
 
-    /**
-     * Runs an apt command that asks about packages, and returns its output. The exit status is ignored, so an unknown
-     * package gives empty output.
-     */
+    /** The exit status is ignored, so an unknown package gives empty output. */
     String query(String command, List<String> packages) {
         fetchPackageListsOnce();
         return runApt(command, packages, directory).out();
     }
 
-    /** Returns the output of a dry run of {@code apt-get install}, which lists the packages and their dependencies. */
     String simulateInstall(List<String> names) {
         fetchPackageListsOnce();
         Subprocess.Result simulation = runApt("apt-get -q -s --no-install-recommends install", names, directory);
         return simulation.outputOrThrow(suite.word() + ": ");
     }
 
-    /**
-     * Downloads packages, each given as {@code NAME=VERSION}, into an empty directory, and returns their files. apt
-     * checks each file against the signed package lists.
-     */
+    /** Each version is {@code NAME=VERSION}. The directory must be empty. */
     List<Path> download(List<String> versions, Path to) {
         Subprocess.Result result = runApt("apt-get -q download", versions, to);
         List<Path> packages = Directories.filesBelow(to);
@@ -74,7 +61,6 @@ final class AptCommands {
         return packages;
     }
 
-    /** Fetches the package lists once. apt verifies their signatures. */
     private void fetchPackageListsOnce() {
         if (hasPackageLists) {
             return;
@@ -89,7 +75,6 @@ final class AptCommands {
         hasPackageLists = true;
     }
 
-    /** Runs an apt command with the private configuration. The packages are appended as arguments. */
     private Subprocess.Result runApt(String command, List<String> packages, Path workingDirectory) {
         List<String> words = new ArrayList<>(List.of(command.split(" ")));
         words.addAll(packages);
@@ -99,18 +84,11 @@ final class AptCommands {
                 .run(directory.resolve("log"), TIMEOUT);
     }
 
-    /**
-     * Returns the exception for a failed download, given apt's error line. The message names the suite and the mirror.
-     */
     private SetupException notFetched(String reason) {
         String site = mirror.sites(configuration.sharedDirectory()).main();
         return failure(suite.word() + " at " + site + ": cannot be fetched, ", reason);
     }
 
-    /**
-     * Returns an exception whose message is {@code prefix} followed by apt's error line. It is an {@link ExpiredList}
-     * if that line reports an expired package list.
-     */
     static SetupException failure(String prefix, String errorLine) {
         String message = prefix + errorLine;
         return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);

@@ -10,13 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Writes a private configuration for the host's apt, so that {@link Apt} can download packages without being root. The
- * configuration is for one suite (a Debian release) and one architecture, and keeps all of apt's files in
- * {@code directory}. Only the proxy settings are taken from the host's own configuration.
- */
+/** A private configuration for the host's apt, so that it needs no root. Only the proxy settings are the host's. */
 record AptConfiguration(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
-    /** Creates apt's private directories and configuration files. */
     void write() {
         try {
             for (String subdirectory : List.of(
@@ -40,21 +35,17 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         }
     }
 
-    /** The directory for downloads that all suites share, such as Debian's keys. */
     Path sharedDirectory() {
         return directory.resolveSibling("shared");
     }
 
     /**
-     * Returns a keyring with the keys of Debian bookworm (release 12), which sign everything that pagetwin fetches.
-     *
-     * <p>The host's copy of Debian's keyring normally has these keys, but the copy in Ubuntu 22.04 is too old. That old
-     * copy can still verify the previous release, bullseye. The keyring package in bullseye has the bookworm keys. So
-     * on such a host, a second {@code Apt} first fetches that package from bullseye.
+     * Bookworm's keys sign everything that pagetwin fetches, but Ubuntu 22.04's keyring is too old to have them. It can
+     * still verify bullseye, whose keyring package has them, so a second {@code Apt} fetches that.
      */
     private Path keyring() throws IOException {
         Path hostKeys = mirror.keys(sharedDirectory());
-        // The second Apt calls this method too, for bullseye. The host's keys suffice there, so the recursion ends.
+        // The second Apt comes here too. The host's keys suffice for bullseye, so the recursion ends.
         if (suite == Suite.BULLSEYE || hasBookwormKeys(hostKeys)) {
             return hostKeys;
         }
@@ -75,7 +66,6 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         return Files.readString(keyring, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word());
     }
 
-    /** Returns the lines of {@code apt.conf}. */
     private List<String> settings() {
         List<String> lines = new ArrayList<>(List.of(
                 "APT::Architecture \"" + architecture + "\";",
@@ -97,7 +87,6 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         if (allowsExpiredLists) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        // Copy the host's proxy settings.
         String hostSettings = new Subprocess("apt-config", "dump")
                 .run(directory, AptCommands.TIMEOUT)
                 .out();

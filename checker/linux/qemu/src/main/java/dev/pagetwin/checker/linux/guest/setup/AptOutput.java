@@ -5,12 +5,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Parses what apt's commands print, for {@link Apt}. */
 final class AptOutput {
-    /** Matches a line {@code Package: NAME}, and the next line of the form {@code Version: VERSION}. */
     private static final String SHOWN_PACKAGE = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
 
-    /** Matches a line {@code Inst NAME (VERSION ...}. */
     private static final String INSTALLED_PACKAGE = "^Inst (\\S+) .*?\\((\\S+) ";
 
     private AptOutput() {}
@@ -25,7 +22,6 @@ final class AptOutput {
         return packagesIn(output, INSTALLED_PACKAGE);
     }
 
-    /** Returns the packages that a pattern finds in apt's output. Group 1 is the name, and group 2 is the version. */
     private static List<PackageVersion> packagesIn(String output, String pattern) {
         return Pattern.compile(pattern, Pattern.MULTILINE)
                 .matcher(output)
@@ -34,10 +30,6 @@ final class AptOutput {
                 .toList();
     }
 
-    /**
-     * Returns the {@code linux-*} packages that a package depends on, given its output of {@code apt-cache show}. For
-     * example, the line {@code Depends: kmod, linux-base (>= 4.3)} gives {@code linux-base}.
-     */
     static List<String> kernelDependencies(String description) {
         return description
                 .lines()
@@ -48,16 +40,11 @@ final class AptOutput {
                 .toList();
     }
 
-    /**
-     * Returns the Debian archive, such as {@code trixie-security}, that offers a version of a package. {@code output}
-     * is from {@code apt-cache madison}, whose lines are {@code NAME | VERSION | URL ARCHIVE/COMPONENT ...}. Returns
-     * {@code fallback} if no line names an archive for that version.
-     */
+    /** Parses {@code apt-cache madison}, whose lines are {@code NAME | VERSION | URL ARCHIVE/COMPONENT ...}. */
     static String archiveName(String output, String version, String fallback) {
         for (String line : output.split("\n")) {
             String[] columns = line.split("\\|");
             if (columns.length == 3 && columns[1].strip().equals(version)) {
-                // words[1] is "ARCHIVE/COMPONENT". Drop everything from the slash on.
                 String[] words = columns[2].strip().split(" ");
                 return words.length > 1 ? words[1].replaceFirst("/.*", "") : fallback;
             }
@@ -69,7 +56,6 @@ final class AptOutput {
     static long totalBytes(String output) {
         return output.lines()
                 .map(line -> line.split(" "))
-                // Skip any line whose third word is not a number that fits into a long.
                 .filter(words -> words.length > 2 && words[2].matches("\\d{1,18}"))
                 .mapToLong(words -> Long.parseLong(words[2]))
                 .sum();

@@ -6,12 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The repositories from which the host's own apt downloads. This record finds Debian's mirror among them.
- *
- * @param text one line of {@code SUITE COMPONENT URL} for each repository, such as
- *     {@code bookworm-updates main} and then the URL of a mirror
- */
+/** The repositories of the host's apt, with a line {@code SUITE COMPONENT URL} for each. */
 record AptSources(String text) {
     private static final String CODENAME = "bullseye|bookworm|trixie|forky|duke|sid";
     private static final String SUITE = "(" + CODENAME + "|(old|un)*stable|testing)";
@@ -23,21 +18,16 @@ record AptSources(String text) {
         return new AptSources(list.run(scratch, Duration.ofMinutes(1)).out());
     }
 
-    /** The path of the host's {@code apt-get}. */
     static String hostAptGet() {
         return HostPackages.findOnPath(List.of("apt-get")).get(0).toString();
     }
 
-    /** Returns the URLs of Debian's main archive and of its security updates. Empty if no line is Debian's. */
     Optional<Mirror.Sites> debianSites() {
         Optional<String> security = firstUrlMatching(SUITE + "-security main .*");
         return mainArchive().map(main -> new Mirror.Sites(main, security.orElse(main + "-security")));
     }
 
-    /**
-     * Third-party repositories reuse Debian's suite names, so a name alone proves little. The most reliable sign is
-     * tried first: a suite such as {@code bookworm-updates}.
-     */
+    /** Third parties reuse Debian's suite names, so the most reliable sign, an {@code -updates} suite, goes first. */
     private Optional<String> mainArchive() {
         Optional<String> debianUpdates = firstUrlMatching(SUITE + "-updates main .*");
         if (debianUpdates.isPresent()) {
@@ -55,7 +45,6 @@ record AptSources(String text) {
         return firstUrlMatching("(" + CODENAME + ") main .*");
     }
 
-    /** The URL in the first line that matches the pattern. */
     private Optional<String> firstUrlMatching(String pattern) {
         return text.lines()
                 .filter(line -> line.matches(pattern))

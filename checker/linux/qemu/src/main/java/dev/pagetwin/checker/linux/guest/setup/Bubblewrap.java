@@ -10,10 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Fetches and tests bubblewrap ({@code bwrap}). pagetwin uses that program as a {@link Sandbox}, which limits the files
- * that the build of an untrusted kernel can write.
- */
+/** Fetches and tests bubblewrap, the {@link Sandbox} that limits what the build of an untrusted kernel can write. */
 final class Bubblewrap {
     static final String PROGRAM = "bwrap";
 
@@ -23,11 +20,7 @@ final class Bubblewrap {
     private Bubblewrap() {}
 
     /**
-     * Returns advice for a host on which bubblewrap does not work. If AppArmor restricts user namespaces, the advice is
-     * to install the distribution's package. A copy that pagetwin has fetched cannot work there, because an AppArmor
-     * profile applies only to the path of the installed program.
-     *
-     * @param restriction the path of the sysctl, normally {@link #USER_NAMESPACE_SYSCTL}
+     * Where AppArmor restricts user namespaces, a fetched copy cannot work: a profile covers only the installed path.
      */
     static String advice(Path restriction) {
         String appArmor = "AppArmor restricts user namespaces: as root, run apt-get install bubblewrap, and on Ubuntu"
@@ -46,9 +39,7 @@ final class Bubblewrap {
     }
 
     /**
-     * Tests the bubblewrap at {@code program}, and returns a sandbox that uses it. A shell in the sandbox tries to
-     * create a file in its own directory, in a read-only directory, and in their parent. Only the first file may
-     * appear.
+     * A sandboxed shell writes to its own directory, a read-only one, and their parent. Only the first may work.
      *
      * @throws SetupException if the test fails
      */
@@ -69,9 +60,7 @@ final class Bubblewrap {
         return sandbox;
     }
 
-    /**
-     * Deletes a fetched bubblewrap that does not work. Otherwise it would be preferred to one that the user installs.
-     */
+    /** Deletes a broken fetched copy, which would otherwise be preferred to one that the user installs. */
     static void discard(Path directory) {
         try {
             Directories.delete(directory);
@@ -80,7 +69,6 @@ final class Bubblewrap {
         }
     }
 
-    /** Downloads Debian's bubblewrap into a directory, with its libraries and a script that starts it. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.fetchWithDependencies(List.of("bubblewrap"), directory, (unpacked, to) -> {
             new BundledPrograms(unpacked).copyWithLibraries(List.of("usr/bin/" + PROGRAM), to);

@@ -12,27 +12,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Finds and validates a kernel that the user has built, so that it can be booted. The user gives it as a build tree, as
- * an {@code Image} file, or as Debian packages.
- *
- * @param cache pagetwin's cache directory, where packages are unpacked and modules are copied
- */
+/** Finds and validates the user's own kernel: a build tree, an {@code Image}, or Debian packages. */
 public record BuiltKernel(KernelCache cache) {
-    /** Matches the kernel's banner, such as {@code Linux version 6.12.43 (}. Group 1 is the release. */
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
-    /** Where a build tree has its image. */
     public static final String IMAGE_IN_BUILD_TREE = "arch/arm64/boot/Image";
 
-    /** Whether the arguments of {@code --kernel} are paths, rather than the version of a kernel to download. */
     public static boolean isGivenAsPaths(List<String> arguments) {
         String name = arguments.get(0);
         return arguments.size() > 1 || name.contains("/") || name.endsWith(".deb") || Files.exists(Path.of(name));
     }
 
     /**
-     * Locates the kernel.
-     *
      * @param paths a build tree, an image (optionally gzipped) or the Debian packages of one kernel
      * @param modules a separate directory or package of modules, or null
      * @throws SetupException if a part is missing or damaged, or the config lacks a required option
@@ -55,7 +45,6 @@ public record BuiltKernel(KernelCache cache) {
         }
         boolean modulesArePackage = modules != null && KernelPackages.isPackage(modules);
         if (KernelPackages.isPackage(paths.get(0))) {
-            // A package of modules is unpacked together with the kernel's packages. A directory is used as it is.
             KernelPackages packages = new KernelPackages(cache, modulesArePackage ? inputs : paths);
             boolean modulesAreInPackages = modules == null || modulesArePackage;
             return validate(packages.image(), modulesAreInPackages ? packages.modules() : modules, packages.config());
@@ -64,7 +53,6 @@ public record BuiltKernel(KernelCache cache) {
         return atImageOrTree(paths.get(0), modulesDirectory);
     }
 
-    /** Locates a kernel that is given as an image file or as a build tree. */
     private KernelImage atImageOrTree(Path path, @Nullable Path modules) {
         if (!Files.isDirectory(path)) {
             return validate(path, modules, /* config= */ null);
@@ -78,10 +66,6 @@ public record BuiltKernel(KernelCache cache) {
         return validate(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
-    /**
-     * Checks an image file and its config, and copies the modules that the guest needs into the cache. {@code modules}
-     * and {@code config} are null if the user has not provided them.
-     */
     private KernelImage validate(Path file, @Nullable Path modules, @Nullable Path config) {
         byte[] bytes = ImageFile.read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));

@@ -14,22 +14,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Copies programs out of unpacked Debian packages, together with their dynamic loader and shared libraries. The copies
- * then run on any distribution.
- *
- * @param root the directory into which the packages were unpacked
- */
+/** Copies programs out of unpacked packages with their loader and libraries, so that they run on any distribution. */
 record BundledPrograms(Path root) {
-    /**
-     * Matches a line of {@code ld.so --list}, such as {@code libc.so.6 => /lib/libc.so.6 (0x7f00)}. Group 1 is the
-     * path.
-     */
+    /** A line of {@code ld.so --list}, such as {@code libc.so.6 => /lib/libc.so.6 (0x7f00)}. */
     private static final Pattern RESOLVED_LIBRARY = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
 
     private static final String LOADER_NAME = "ld-linux-[a-z0-9-]+\\.so\\.\\d";
 
-    /** Finds the dynamic loader in the packages, such as {@code usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2}. */
     Path loader() {
         try (Stream<Path> files = Files.find(
                 root.resolve("usr/lib"),
@@ -43,7 +34,6 @@ record BundledPrograms(Path root) {
         }
     }
 
-    /** A program's shared libraries. Fails if one is missing. */
     private List<Path> librariesOf(String program) {
         String libraries = Directories.parent(loader()).toString();
         String listing = new Subprocess(
@@ -57,10 +47,7 @@ record BundledPrograms(Path root) {
                 .toList();
     }
 
-    /**
-     * Copies programs, whose paths are relative to {@code root}, into {@code to/bin}. Their libraries and the loader go
-     * into {@code to/lib}.
-     */
+    /** The paths of {@code programs} are relative to {@code root}. */
     void copyWithLibraries(List<String> programs, Path to) throws IOException {
         Files.createDirectories(to.resolve("bin"));
         Files.createDirectories(to.resolve("lib"));
@@ -78,13 +65,7 @@ record BundledPrograms(Path root) {
         Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     }
 
-    /**
-     * Writes a script that starts a program with the loader and libraries that {@link #copyWithLibraries} has put into
-     * {@code directory}.
-     *
-     * @param options empty, or extra arguments for the program with a leading space. They may use {@code $here}, which
-     *     the script sets to its own directory
-     */
+    /** {@code options} is empty or begins with a space, and may use {@code $here}, the script's directory. */
     static void writeLauncher(Path directory, String program, String options) throws IOException {
         writeScript(
                 directory.resolve(program),
@@ -93,13 +74,12 @@ record BundledPrograms(Path root) {
                         + " \"$@\"");
     }
 
-    /** Writes an executable shell script. If it starts a program, it should use {@code exec}, to keep the same PID. */
+    /** A script that starts a program should use {@code exec}, to keep the same PID. */
     static void writeScript(Path file, String... lines) throws IOException {
         Files.writeString(file, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    /** Copies a directory recursively, following symlinks and skipping dangling ones. */
     static void copyAll(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
             for (Path source : files.toList()) {

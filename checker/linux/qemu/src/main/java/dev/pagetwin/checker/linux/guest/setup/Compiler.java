@@ -13,20 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/**
- * Finds and tests gcc and binutils for arm64, and compiles pagetwin's own C programs. If the host has no such compiler,
- * {@link FetchedCompiler} downloads one.
- */
+/** Finds and tests gcc and binutils for arm64, and compiles pagetwin's own C programs. */
 final class Compiler {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
-    /** gcc's options for an executable without a C library. */
     static final List<String> FREESTANDING_OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
     /**
-     * A shell script that tries out each tool. It imitates the three later uses: building the kernel, building the
-     * executor (the program that runs in the guest), and reading coverage. {@code $0} is the tools' prefix, {@code $1}
-     * the kernel's flags, and {@code $2} the executor's options.
+     * Imitates the three later uses: building the kernel, building the executor, and reading coverage. {@code $0} is
+     * the tools' prefix, {@code $1} the kernel's flags, and {@code $2} the executor's options.
      */
     private static final String TRIAL_SCRIPT = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
@@ -44,20 +39,17 @@ final class Compiler {
             "$0"readelf -W --debug-dump=decodedline vmlinux | grep -q trial.c
             """;
 
-    /** The start of the name of each cross tool. */
     static final String TRIPLET = "aarch64-linux-gnu-";
 
     static final String PROGRAM = TRIPLET + "gcc";
 
     private Compiler() {}
 
-    /** The cross compilers on PATH, and on arm64 the native one. */
     static List<Path> onPath() {
         boolean arm64 = System.getProperty("os.arch", "").equals("aarch64");
         return HostPackages.findOnPath(arm64 ? List.of(PROGRAM, "gcc") : List.of(PROGRAM));
     }
 
-    /** The cross compilers that need no download: the fetched one, or else those on PATH. */
     static List<Path> installed(KernelCache cache) {
         Path fetched = FetchedCompiler.gccIn(cache.compilerDirectory());
         return Files.exists(fetched) ? List.of(fetched) : onPath();
@@ -83,11 +75,7 @@ final class Compiler {
         return new Subprocess(command).run(scratch, TIMEOUT).outputOrThrow(compiler + ": does not tell its version, ");
     }
 
-    /**
-     * Runs {@link #TRIAL_SCRIPT} in the sandbox to test this gcc and the binutils beside it, and returns these tools.
-     *
-     * @throws SetupException if a tool fails
-     */
+    /** @throws SetupException if a tool fails */
     static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
         Directories.withTemporary(scratch, directory -> {
@@ -102,7 +90,7 @@ final class Compiler {
     }
 
     /**
-     * Compiles and links a program in a temporary directory, so that no path of the host ends up in the binary.
+     * Works in a temporary directory, so that no path of the host ends up in the binary.
      *
      * @param sources the text of each file, by name
      * @throws SetupException with the compiler's first error

@@ -13,7 +13,6 @@ import org.apache.commons.compress.archivers.cpio.CpioConstants;
 
 /** Builds an initramfs: a cpio archive in "newc" format. */
 public final class Cpio {
-    // File modes in octal: the type of the file, and its permissions.
     private static final int DIRECTORY = 0040755;
     private static final int PROGRAM = 0100755;
     private static final int CONSOLE = 0020600;
@@ -36,7 +35,7 @@ public final class Cpio {
     }
 
     /**
-     * Adds a directory. Its parent must already be in the archive.
+     * The parent must already be in the archive.
      *
      * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
      */
@@ -45,21 +44,13 @@ public final class Cpio {
         return this;
     }
 
-    /**
-     * Adds an executable file.
-     *
-     * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
-     */
+    /** @throws UncheckedIOException if the path is already in the archive, or the archive is finished */
     public Cpio file(String path, byte[] content) {
         addEntry(path, PROGRAM, /* major= */ 0, /* minor= */ 0, content);
         return this;
     }
 
-    /**
-     * Finishes the archive and returns its bytes.
-     *
-     * @throws UncheckedIOException if the archiver cannot write the trailer
-     */
+    /** @throws UncheckedIOException if the archiver cannot write the trailer */
     public byte[] end() {
         try {
             archive.close();
@@ -70,7 +61,7 @@ public final class Cpio {
     }
 
     /**
-     * Returns the files and directories of an archive in their order, by absolute path. A directory's path ends in "/".
+     * The members in their order, by absolute path. A directory's path ends in "/".
      *
      * @throws UncheckedIOException if the bytes are no archive
      */

@@ -16,7 +16,6 @@ public final class DiskSpace {
 
     private DiskSpace() {}
 
-    /** Returns a one-line message if the cache's disk or quota is full. The cache directory need not exist. */
     public static Optional<String> shortage(Path cache) {
         try {
             Path probe = Files.createTempFile(Files.createDirectories(cache), ".probe-", null);
@@ -28,8 +27,7 @@ public final class DiskSpace {
             return Optional.empty();
         } catch (IOException e) {
             String reason = Output.reason(e);
-            // Test both the error text and the free space. The text may be translated, and the free space does not
-            // show a quota or a lack of inodes.
+            // The error text may be translated, and the free space shows neither a quota nor a lack of inodes.
             boolean full = reason.contains("no space left")
                     || reason.contains("quota")
                     || Files.isWritable(cache) && cache.toFile().getUsableSpace() < PROBE_BYTES;

@@ -7,10 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Fetches Debian's gcc and binutils for arm64 into a directory, and makes them run on any distribution.
+ * Fetches Debian's gcc and binutils for arm64.
  *
- * <p>For that, each tool gets a <em>launcher</em>: a small shell script that runs the tool with the dynamic loader and
- * the libraries from Debian's packages. The directory then contains:
+ * <p>Launcher scripts run them with Debian's loader and libraries, so they work on any distribution:
  *
  * <pre>
  * usr/    the unpacked packages
@@ -22,20 +21,16 @@ final class FetchedCompiler {
     private static final List<String> BINUTILS =
             List.of("ar", "as", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
 
-    /** Directories in Debian's compiler packages that compiling C does not need. */
     private static final List<String> UNNEEDED_DIRECTORIES = List.of("usr/share", "usr/sbin", "usr/games");
 
-    /** Matches the files of link-time optimisation, Python scripts, and the sanitizer libraries. */
     private static final String UNNEEDED_FILES = "lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*";
 
     private FetchedCompiler() {}
 
-    /** The gcc that {@link #fetch} leaves in a directory. */
     static Path gccIn(Path directory) {
         return directory.resolve("tools").resolve(Compiler.PROGRAM);
     }
 
-    /** Downloads and unpacks Debian's cross compiler and its dependencies. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.fetchWithDependencies(List.of("gcc-aarch64-linux-gnu"), directory, (unpacked, to) -> {
             Files.move(unpacked.resolve("usr"), to.resolve("usr"));
@@ -77,10 +72,8 @@ final class FetchedCompiler {
     }
 
     /**
-     * Writes the launcher of a program to the file {@code script}, in a subdirectory of {@code root}. The launcher sets
-     * {@code $root} from its own path, so it still works if {@code root} is moved.
-     *
-     * @param options empty, or extra arguments for the program with a leading space
+     * The launcher finds {@code root} from its own path, so that can move. {@code options} is empty or starts with a
+     * space.
      */
     private static void writeLauncher(Path root, Path program, String options, Path script) throws IOException {
         BundledPrograms.writeScript(

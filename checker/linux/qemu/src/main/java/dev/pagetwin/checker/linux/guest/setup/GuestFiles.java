@@ -19,27 +19,19 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Builds the initramfs with which a QEMU guest boots, and the ext4 disk images inside it. An initramfs is cached under
- * a hash of its inputs.
- */
+/** Builds a guest's initramfs, cached under a hash of its inputs, and the ext4 images inside it. */
 record GuestFiles(KernelCache cache) {
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
-    /** Options of mke2fs that make its output reproducible. */
     private static final String REPRODUCIBLE_OPTIONS = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
     /**
-     * How much of the work disk's image is stored. The ext4 features that {@link #archiveWithWorkDisk} selects put all
-     * metadata into this first part, so the empty rest can be left out.
+     * The ext4 features of {@link #archiveWithWorkDisk} put all metadata into this first part, so only it is stored.
      */
     private static final int WORK_DISK_METADATA_BYTES = 1 << 20;
 
     /**
-     * Returns the path of an initramfs for running tests. If the host lacks mke2fs, the initramfs has no disk images,
-     * and the guest cannot test files on disk.
+     * If the host lacks mke2fs, there are no disk images, and the guest cannot test files on disk.
      *
-     * @param executor pagetwin's program that runs the tests in the guest. It becomes {@code /init}
-     * @param modules the directory with the kernel modules to include
      * @throws SetupException if a file cannot be read or written
      */
     Path initramfs(Path executor, Path modules) {
@@ -79,11 +71,7 @@ record GuestFiles(KernelCache cache) {
         return archive.end();
     }
 
-    /**
-     * Starts an initramfs archive for running a user's own program in the guest. The archive holds the <em>work
-     * disk</em>, an empty ext4 image that becomes the program's working directory. If the host lacks mke2fs, the image
-     * is left out, and the guest uses a tmpfs instead.
-     */
+    /** The work disk is the working directory of a user's program. Without mke2fs, the guest uses a tmpfs. */
     Cpio archiveWithWorkDisk() {
         Cpio archive = new Cpio();
         String arguments =
@@ -106,8 +94,7 @@ record GuestFiles(KernelCache cache) {
     }
 
     /**
-     * Runs mke2fs in the directory {@code work}, and returns the path of the image. {@code image} is the file name that
-     * occurs in {@code arguments}. A fixed time, UUID and hash seed give the same bytes every time.
+     * A fixed time, UUID and hash seed give the same bytes every time. {@code image} must occur in {@code arguments}.
      */
     private static Path makeFileSystem(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));

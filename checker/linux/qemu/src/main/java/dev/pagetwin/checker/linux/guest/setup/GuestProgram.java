@@ -12,16 +12,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * Compiles and caches one of pagetwin's two C programs. The <em>executor</em> runs the tests inside the guest, and the
- * <em>plugin</em> is loaded into QEMU on the host. Each build has its own directory in the cache, whose name has hashes
- * of the sources, the options and the compiler's version.
- */
+/** Compiles the executor or the QEMU plugin, cached under hashes of the sources, options and compiler version. */
 record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
-    /** The file in a build's directory that holds the compiler's version. */
     private static final String COMPILER_FILE = "compiler";
 
-    /** A compiled program, and the version of the compiler that built it. */
     record Binary(Path file, String compiler) {}
 
     static GuestProgram executor(KernelCache cache) {
@@ -33,12 +27,10 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     }
 
     /**
-     * Returns the program as built by this host's preferred compiler, from the cache if possible. If no compiler is
-     * installed, a cached build by any compiler will do.
+     * If no compiler is installed, a cached build by any compiler will do.
      *
-     * @param installed the compilers on this host, the preferred one first
-     * @param working supplies a compiler that is known to work. It may have to test or download one, so it is called
-     *     only if the first look into the cache finds nothing
+     * @param installed the preferred compiler first
+     * @param working may have to test or download a compiler, so it is called only if the cache has no build
      * @throws SetupException if there is no compiler, or it fails
      */
     Binary cachedOrCompiled(List<Path> installed, Supplier<Path> working) {
@@ -50,7 +42,6 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
         return binaryIn(cachedBuildBy(compiler).orElseGet(() -> compile(compiler)));
     }
 
-    /** Returns the directory of a build by any compiler. The build's files must still match their checksums. */
     Optional<Path> anyCachedBuild() {
         String prefix = namePrefix();
         return Directories.subdirectories(cache.guestDirectory()).stream()
@@ -58,9 +49,6 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
                 .findFirst();
     }
 
-    /**
-     * Returns the directory of this compiler's build. Empty if there is no intact build, or the compiler does not run.
-     */
     private Optional<Path> cachedBuildBy(Path compiler) {
         try {
             return Optional.of(directoryFor(Compiler.version(compiler, cache.scratch())))
@@ -76,11 +64,6 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
                 file -> Compiler.compile(compiler.toString(), options, sources.files(), file, cache.scratch()));
     }
 
-    /**
-     * Adds a build to the cache, and returns its directory.
-     *
-     * @param writer writes the compiled program to the path that it is given
-     */
     Path store(String compilerVersion, Consumer<Path> writer) {
         Path directory = directoryFor(compilerVersion);
         Directories.replaceAtomically(directory, staged -> {
@@ -103,7 +86,6 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
         return cache.guestDirectory().resolve(namePrefix() + Digest.of(compilerVersion));
     }
 
-    /** The start of a build directory's name, which is the same for all compilers. */
     private String namePrefix() {
         return sources.program() + "-" + Digest.of(sources.files().toString(), options.toString()) + "-";
     }

@@ -13,10 +13,7 @@ public final class HostPackages {
     public static final List<String> KBUILD =
             List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
 
-    /**
-     * Maps a program to its package, where that is the same on all distributions. The three maps below add the cases of
-     * single distributions. If no map lists a program, its package has the same name as the program.
-     */
+    /** The three maps below add single distributions. An unlisted program's package has the program's name. */
     private static final Map<String, String> EVERYWHERE = Map.of(
             "bwrap", "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux", "flock", "util-linux");
 
@@ -26,14 +23,12 @@ public final class HostPackages {
 
     private HostPackages() {}
 
-    /** Returns the programs that are not on PATH. */
     public static List<String> missing(List<String> programs) {
         return programs.stream()
                 .filter(name -> Subprocess.findOnPath(name) == null)
                 .toList();
     }
 
-    /** Returns the paths of those programs that are on PATH. */
     static List<Path> findOnPath(List<String> names) {
         List<Path> programs = new ArrayList<>();
         for (String name : names) {
@@ -45,7 +40,6 @@ public final class HostPackages {
         return programs;
     }
 
-    /** Returns one line of advice that names the missing programs, and the command that installs them all. */
     static String advice(List<String> programs) {
         String names = String.join(", ", programs)
                 .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST_MAJOR_VERSION + " or newer, with plugins)");
@@ -59,7 +53,6 @@ public final class HostPackages {
     private static String packages(List<String> programs, Map<String, String> distribution) {
         return programs.stream()
                 .map(name -> distribution.getOrDefault(name, EVERYWHERE.getOrDefault(name, name)))
-                // The linker ld.lld is in the package lld. Either name may have a version suffix.
                 .map(name -> name.replace("ld.lld", "lld"))
                 .distinct()
                 .collect(Collectors.joining(" "));

@@ -10,10 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 
-/**
- * Reads and validates the {@code Image} file of an arm64 kernel. Documentation/arch/arm64/booting.rst describes its
- * header. An image with an EFI stub also has a PE/COFF header, which is used here to detect a truncated file.
- */
+/** Reads and validates an arm64 {@code Image} (Documentation/arch/arm64/booting.rst). */
 final class ImageFile {
     /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
     private static final int MAGIC = 0x644d5241;
@@ -21,7 +18,6 @@ final class ImageFile {
     private static final int GZIP_MAGIC = 0x8b1f;
     private static final int ELF_MAGIC = 0x464c457f;
 
-    // Byte offsets in the image's header.
     private static final int FLAGS_AT = 24;
     private static final int MAGIC_AT = 56;
     /** The field that holds the offset of the PE/COFF header, or 0 if there is none. */
@@ -31,12 +27,10 @@ final class ImageFile {
     private static final int PAGE_SIZE_MASK = 3 << 1;
     private static final int PAGE_SIZE_16K = 2 << 1;
 
-    // The PE/COFF header: byte offsets of two fields, and its size.
     private static final int PE_SECTION_COUNT_AT = 6;
     private static final int PE_OPTIONAL_SIZE_AT = 20;
     private static final int PE_HEADER_BYTES = 24;
 
-    // A section header: byte offsets of two fields, and its size.
     private static final int SECTION_SIZE_AT = 16;
     private static final int SECTION_OFFSET_AT = 20;
     private static final int SECTION_BYTES = 40;
@@ -46,7 +40,6 @@ final class ImageFile {
 
     private ImageFile() {}
 
-    /** Reads and decompresses an image, and checks that it is complete and for arm64. */
     static byte[] read(Path file) {
         try (InputStream in = openUncompressed(file)) {
             byte[] bytes = in.readAllBytes();
@@ -66,11 +59,7 @@ final class ImageFile {
         }
     }
 
-    /**
-     * Returns how many extra megabytes of RAM a guest needs in each NUMA node because of this kernel's page size. That
-     * is 0, unless the pages have 16K. A PMD-sized huge page then has 32 MB, and a test program may hold twenty of
-     * them.
-     */
+    /** For each NUMA node. With 16K pages, a test program may hold twenty huge pages of 32 MB. */
     static int extraMegabytesForPageSize(Path image) {
         try (InputStream in = openUncompressed(image)) {
             byte[] header = in.readNBytes(FLAGS_AT + 1);
@@ -81,7 +70,6 @@ final class ImageFile {
         }
     }
 
-    /** Opens an image, which may be compressed with gzip, and gives its uncompressed bytes. */
     private static InputStream openUncompressed(Path image) throws IOException {
         byte[] start;
         try (InputStream in = Files.newInputStream(image)) {
@@ -97,9 +85,7 @@ final class ImageFile {
         return new SetupException(image + ": cannot be read, " + e.getMessage(), e);
     }
 
-    /**
-     * The image's size in bytes according to its PE/COFF header: the end of its last section. 0 without that header.
-     */
+    /** The end of the last PE/COFF section, in bytes; 0 if the image has no EFI stub, and so no such header. */
     private static long declaredLength(byte[] image) {
         int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
         if (header <= 0) {

@@ -12,36 +12,31 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Knows the layout of pagetwin's cache directory, which holds kernels, QEMU, a cross compiler and files built from
- * them. The command {@code pagetwin linux setup} can fetch these again, and writes nothing outside the cache.
- * {@link Setup} holds the {@link SetupLock} while it fills the cache. That lock does not cover builds or saved tests.
+ * The layout of the cache. {@code pagetwin linux setup} can fetch its tools and kernels again, and writes nothing
+ * outside it. The {@link SetupLock} does not cover builds or saved tests.
  */
 public record KernelCache(Path root) {
     /**
-     * Returns the cache in a directory, which need not exist yet. Symbolic links in the path are resolved.
+     * The directory need not exist yet.
      *
      * @throws SetupException if the path cannot be resolved
      */
     public static KernelCache at(Path root) {
         try {
-            // Compilers run in a sandbox, which mounts directories of the cache under their own paths. If such a path
-            // contained a symbolic link, the sandbox would not find its working directory.
+            // The sandbox mounts the cache's directories under their own paths. With a symbolic link in such a path, it
+            // would not find its working directory.
             return new KernelCache(root.toFile().getCanonicalFile().toPath());
         } catch (IOException e) {
             throw Directories.cannotWrite(root, e);
         }
     }
 
-    /**
-     * Returns the cache at its default location.
-     *
-     * @throws SetupException if the environment names no home directory
-     */
+    /** @throws SetupException if the environment names no home directory */
     public static KernelCache standard() {
         return at(CacheRoot.standard());
     }
 
-    /** The stock kernels (Debian's prebuilt kernels) in the cache, the oldest version first. */
+    /** The stock kernels, the oldest version first. */
     public List<KernelImage> kernels() {
         return Directories.subdirectories(root.resolve("kernels")).stream()
                 .filter(directory -> Files.isRegularFile(directory.resolve("release")))
@@ -50,23 +45,17 @@ public record KernelCache(Path root) {
                 .toList();
     }
 
-    /** The formatted size of a stock kernel and its modules. */
     public String formattedSize(KernelImage stock) {
         return Directories.megabytes(Directories.totalBytes(stockKernelDirectory(stock.name())));
     }
 
-    /**
-     * Returns the stock kernel with this name, such as {@code 6.12}.
-     *
-     * @throws SetupException if the cache does not have it
-     */
+    /** @throws SetupException if the cache does not have it */
     public KernelImage kernel(String name) {
         Path directory = stockKernelDirectory(name);
         String release = Directories.readLatin1(directory.resolve("release")).strip();
         return new KernelImage(name, release, directory.resolve("Image"), directory.resolve("lib/modules/" + release));
     }
 
-    /** The xz executable for decompressing modules: the one fetched with QEMU, else the host's. */
     Path xz() {
         Path fetched = root.resolve("qemu/xz");
         Path host = Subprocess.findOnPath("xz");
@@ -79,35 +68,30 @@ public record KernelCache(Path root) {
         return host;
     }
 
-    /** The directory for saved test failures that may be security bugs, and so stay private. It may not exist yet. */
+    /** For failures that may be security bugs, and so stay private. It may not exist yet. */
     public Path privateDirectory() {
         return root.resolve("private");
     }
 
-    /** The temporary directory of the process that holds the {@link SetupLock}. It may not exist yet. */
+    /** Only for the holder of the {@link SetupLock}. It may not exist yet. */
     Path scratch() {
         return root.resolve("setup");
     }
 
-    /** The directory below which apt keeps its state. Only the process that holds the lock may use it. */
+    /** Only for the holder of the {@code SetupLock}. */
     Path aptDirectory() {
         return root.resolve("apt");
     }
 
-    /** The directory of the initramfs files, and of pagetwin's compiled C programs for QEMU and the guest. */
     Path guestDirectory() {
         return root.resolve("guest");
     }
 
-    /** The directory of the unpacked packages and modules of the user's own kernels. */
     Path ownKernelsDirectory() {
         return root.resolve("own");
     }
 
-    /**
-     * The directories that may be deleted whenever nobody holds the {@link SetupLock}. They include the half-written
-     * directories that a killed process has left behind.
-     */
+    /** May be deleted whenever nobody holds the {@link SetupLock}. Includes what killed processes have left. */
     List<Path> temporaryDirectories() {
         List<Path> temporary = new ArrayList<>(List.of(scratch(), aptDirectory()));
         for (Path parent : List.of(root, root.resolve("kernels"), guestDirectory(), ownKernelsDirectory())) {

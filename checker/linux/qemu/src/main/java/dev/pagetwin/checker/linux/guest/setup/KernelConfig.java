@@ -9,21 +9,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks a kernel's config for the options that tests need. The resource {@code kernel.config} lists these options in
- * groups, which blank lines separate. A group's heading is a comment line that says what happens if an option is
- * missing. For example, {@code # SKIP KSM} means that KSM is not tested, and {@code # required} that nothing is.
+ * Checks a config against {@code kernel.config}. There, blank lines separate groups of options, and a heading such as
+ * {@code # SKIP KSM} or {@code # required} says what happens if one is missing.
  */
 public final class KernelConfig {
     private static final String FILE = "kernel.config";
     private static final String REQUIRED_HEADING = "required";
 
-    /**
-     * The options of one group that a config lacks.
-     *
-     * @param effect the group's heading, such as {@code SKIP KSM}
-     */
+    /** {@code effect} is the group's heading, such as {@code SKIP KSM}. */
     public record MissingOptions(String effect, List<String> options) {
-        /** Whether nothing can be tested without these options. */
         public boolean required() {
             return effect.startsWith(REQUIRED_HEADING);
         }
@@ -40,12 +34,10 @@ public final class KernelConfig {
         return Resource.text(KernelConfig.class, FILE);
     }
 
-    /** The fragment with the memory options of Android's kernels. */
     public static String android() {
         return Resource.text(KernelConfig.class, "android.config");
     }
 
-    /** The options without which nothing can be tested. */
     public static List<String> required() {
         return defaultFragment()
                 .lines()
@@ -56,14 +48,13 @@ public final class KernelConfig {
                 .toList();
     }
 
-    /** Returns the options that the text of a config lacks, grouped as in {@code kernel.config}. */
     public static List<MissingOptions> missing(String config) {
         Set<String> enabled = config.lines()
                 .filter(line -> line.matches("CONFIG_\\w+=[ym]"))
                 .map(KernelConfig::optionName)
                 .collect(Collectors.toSet());
         Map<String, List<String>> lacking = new LinkedHashMap<>();
-        // A blank line resets the heading to "". The options of a group without a heading are not checked.
+        // The options of a group without a heading are not checked.
         String heading = "";
         for (String line : defaultFragment().lines().toList()) {
             String option = optionName(line);
@@ -78,7 +69,6 @@ public final class KernelConfig {
                 .toList();
     }
 
-    /** Turns a line such as {@code CONFIG_KSM=y} into {@code CONFIG_KSM}. */
     private static String optionName(String line) {
         return line.replaceFirst("=.*", "");
     }

@@ -14,17 +14,13 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the three parts of a kernel in its Debian packages: the image, the modules and the config.
- *
- * <p>An older kernel is one package. A newer one has a package for each part, but the user need not name them all.
- * Given {@code linux-binary-X.deb}, this class also looks for its <em>siblings</em> in the same directory, such as
- * {@code linux-modules-X.deb}.
+ * Finds a kernel's image, modules and config in its Debian packages. An older kernel is one package. A newer one has a
+ * package for each part, which is also looked for beside the one that the user names.
  */
 final class KernelPackages {
     /** Matches the start of a package's file name: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
     private static final String PREFIX_BEFORE_RELEASE = "^linux-[a-z-]+?-(?=\\d)";
 
-    /** A part of a kernel. */
     enum Part {
         IMAGE(name -> name.startsWith("vmlinuz"), List.of("linux-binary", "linux-binary-unsigned")),
         MODULES(name -> name.matches(".*\\.ko(\\.\\w+)?"), List.of("linux-modules")),
@@ -39,7 +35,6 @@ final class KernelPackages {
             this.packageNames = packageNames;
         }
 
-        /** Finds a file of this part in a directory into which packages were unpacked. */
         Optional<Path> findIn(Path unpacked) {
             return Directories.filesBelow(unpacked).stream()
                     .filter(file -> fileName.test(Directories.name(file)))
@@ -52,9 +47,7 @@ final class KernelPackages {
     }
 
     private final KernelCache cache;
-    /** The first package that the user has named. The names of the siblings are derived from its name. */
     private final Path firstPackage;
-    /** For each .deb file, the directory into which it was unpacked. */
     private final Map<Path, Path> directoryByPackage = new LinkedHashMap<>();
 
     KernelPackages(KernelCache cache, List<Path> packages) {
@@ -67,10 +60,7 @@ final class KernelPackages {
         return Directories.name(file).endsWith(".deb") && !Files.isDirectory(file);
     }
 
-    /**
-     * Unpacks a package into the cache, and returns its directory. The directory's name is a hash of the package. So a
-     * changed package gets a new directory, and does not replace files from which another run of pagetwin is booting.
-     */
+    /** The directory is named by a hash, so a changed package does not replace files from which another run boots. */
     static Path unpack(KernelCache cache, Path archive) {
         Path unpacked = cache.ownKernelsDirectory().resolve(Digest.of(Directories.readBytes(archive)));
         if (!Checksums.intact(unpacked)) {
@@ -90,7 +80,7 @@ final class KernelPackages {
         return Part.IMAGE.findIn(unpacked).orElseThrow();
     }
 
-    /** The directory below which the modules are. Null if the kernel is a single package without modules. */
+    /** Null if the kernel is a single package without modules. */
     @Nullable
     Path modules() {
         Path unpacked = directoryWith(Part.MODULES);
@@ -100,17 +90,12 @@ final class KernelPackages {
         return unpacked;
     }
 
-    /** The kernel's config file, or null if no package has one. */
     @Nullable
     Path config() {
         Path unpacked = directoryWith(Part.CONFIG);
         return unpacked == null ? null : Part.CONFIG.findIn(unpacked).orElseThrow();
     }
 
-    /**
-     * Returns the directory of the unpacked package that has a part, or null if no package has it. The packages that
-     * are already unpacked are tried first, and then the siblings.
-     */
     private @Nullable Path directoryWith(Part part) {
         Path unpacked = findInUnpackedPackages(part);
         return unpacked != null ? unpacked : findInSiblings(part);
@@ -128,7 +113,6 @@ final class KernelPackages {
         return packagesWithPart.isEmpty() ? null : directoryByPackage.get(packagesWithPart.get(0));
     }
 
-    /** Unpacks the siblings that may have a part, until one has it. */
     private @Nullable Path findInSiblings(Part part) {
         for (String packageName : part.packageNames) {
             Path sibling = sibling(packageName);
@@ -142,19 +126,16 @@ final class KernelPackages {
         return null;
     }
 
-    /** Whether one package holds both the image and the config, as with older kernels. */
     private boolean isSinglePackage() {
         return directoryByPackage.values().stream()
                 .anyMatch(unpacked -> Part.IMAGE.isIn(unpacked) && Part.CONFIG.isIn(unpacked));
     }
 
-    /** For {@code linux-modules}, returns the path of {@code linux-modules-X.deb}. The file need not exist. */
     private Path sibling(String packageName) {
         return firstPackage.resolveSibling(
                 Directories.name(firstPackage).replaceFirst(PREFIX_BEFORE_RELEASE, packageName + "-"));
     }
 
-    /** The error for a part that was not found. It names the package that usually has the part. */
     private SetupException missing(Part part, String description) {
         String usualPackage = part.packageNames.get(0);
         Path sibling = sibling(usualPackage);

@@ -11,18 +11,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * A version of Debian's kernel as the user asks for it, such as {@code 6.12}, {@code 6.12.43}, {@code newest} or
- * {@code 6.12-16k}. This record finds the Debian package that provides the version.
- *
- * @param version the version number, or {@code newest}
- * @param pageSizeSuffix empty for 4 KB pages, {@code -16k} for 16 KB pages
- */
+/** A version of Debian's kernel, such as {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}. */
 record KernelVersion(String version, String pageSizeSuffix) {
-    /** The end of an error message, which says how to write a version. */
     static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
 
-    /** Group 1 is the version, and group 2 the page size suffix, which may be empty. */
     private static final Pattern SYNTAX = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
     private static final Comparator<Apt.PackageVersion> BY_VERSION =
@@ -40,12 +32,10 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return version.equals("newest");
     }
 
-    /** Matches the names of the image packages that have this page size, in any version. */
     Pattern imagePackageNames() {
         return Pattern.compile("linux-image-\\d.*" + flavour());
     }
 
-    /** Matches the names of the packages that hold a part of such a kernel: its image, its modules or its config. */
     Pattern partPackageNames() {
         return Pattern.compile("linux-(image|binary|modules|base)-\\d.*" + flavour());
     }
@@ -55,7 +45,7 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return pageSizeSuffix.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
     }
 
-    /** The Debian suites (releases, such as bookworm) that may have this version, the likeliest first. */
+    /** The likeliest suite comes first. */
     List<Suite> suites() {
         if (isInSeries("6.1")) {
             return List.of(Suite.BOOKWORM);
@@ -69,14 +59,11 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return (version + ".").startsWith(series + ".");
     }
 
-    /** A package and the suite that offers it. */
     record Offer(Suite suite, Apt.PackageVersion offered) {}
 
     /**
-     * Returns the newest package of this version in the first suite that has one, or in all suites for {@code newest}.
-     * If the package list of a suite is past its Valid-Until date, the suite is skipped, and a line in the log says so.
+     * The first suite that has this version wins, except for {@code newest}. Expired suites are logged and skipped.
      *
-     * @param packages fetches the candidate packages of a suite, in all versions
      * @throws SetupException if no valid suite has such a package, or a list cannot be fetched
      */
     Offer findNewestOffer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
@@ -95,7 +82,6 @@ record KernelVersion(String version, String pageSizeSuffix) {
             if (candidate != null && (best == null || BY_VERSION.compare(best.offered(), candidate) < 0)) {
                 best = new Offer(suite, candidate);
             }
-            // For a given version, the first suite that has it wins. Only "newest" must search all suites.
             if (best != null && !isNewest()) {
                 break;
             }
@@ -115,20 +101,16 @@ record KernelVersion(String version, String pageSizeSuffix) {
         return best;
     }
 
-    /** Whether a package has the requested version. For example, 6.12 covers 6.12.43, but not 6.120. */
+    /** 6.12 covers 6.12.43, but not 6.120. */
     private boolean covers(Apt.PackageVersion candidate) {
         return isNewest() || (upstreamVersion(candidate.version()) + ".").startsWith(version + ".");
     }
 
-    /** The upstream part of a Debian version: {@code 6.12.43} for {@code 6.12.43-1~bpo12+1}. */
     private static String upstreamVersion(String version) {
         return version.replaceFirst("[^\\d.].*", "");
     }
 
-    /**
-     * The kernel's name in the cache, which is normally the requested version. For {@code newest} it is the first two
-     * numbers of the package's version: {@code 6.12} for {@code 6.12.43-1}.
-     */
+    /** The kernel's name in the cache. For {@code newest}, the package {@code 6.12.43-1} gives {@code 6.12}. */
     String name(String packageVersion) {
         return (isNewest() ? packageVersion.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pageSizeSuffix;
     }

@@ -11,16 +11,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The clang and lld with which to build a kernel, in place of gcc and ld. The other tools, such as nm and objcopy,
- * still come from GNU binutils, because they do not generate code.
+ * The clang and lld that build a kernel. The other tools generate no code, so they come from GNU binutils.
  *
  * @param variable the value for kbuild's variable {@code LLVM}: {@code 1}, a version suffix, or an absolute directory
  */
 public record Llvm(String variable, Path clang, Path lld) {
-    /** The compiler flags for every C file of a kernel. Older binutils misread clang's DWARF 5. */
+    /** Older binutils misread clang's DWARF 5. */
     public static final String FLAGS = "-gdwarf-4 -g1";
 
-    /** A shell script that tests clang ({@code $0}) and lld ({@code $1}), by building a tiny program that uses MTE. */
+    /** {@code $0} is clang, and {@code $1} is lld. */
     private static final String TEST_SCRIPT = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
             "$0" --target=aarch64-linux-gnu -c trial.c
@@ -28,8 +27,8 @@ public record Llvm(String variable, Path clang, Path lld) {
             """;
 
     /**
-     * Finds the tools as kbuild does for {@code LLVM=value}. The value is {@code 1} for the tools on PATH, a suffix
-     * such as {@code -19} for {@code clang-19} on PATH, or a directory that ends with a slash.
+     * As kbuild does for {@code LLVM=value}: {@code 1}, a suffix such as {@code -19}, or a directory with a final
+     * slash.
      *
      * @throws BadInput if the value has another form, or a tool is missing
      */
@@ -68,14 +67,8 @@ public record Llvm(String variable, Path clang, Path lld) {
         return llvm;
     }
 
-    /**
-     * Returns a toolchain that has this clang and lld, and the binutils of {@code gnu}.
-     *
-     * @param scratch a directory for temporary files
-     * @throws SetupException if clang or lld does not work in the toolchain's sandbox
-     */
+    /** @throws SetupException if clang or lld does not work in the toolchain's sandbox */
     Toolchain combinedWith(Toolchain gnu, Path scratch) {
-        // Extend the sandbox by the files that clang and lld need to run.
         Sandbox sandbox = gnu.sandbox().withProgram(clang).withProgram(lld);
         Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TEST_SCRIPT, clang.toString(), lld.toString());
@@ -87,7 +80,6 @@ public record Llvm(String variable, Path clang, Path lld) {
         return new Toolchain(gnu.prefix(), sandbox, this);
     }
 
-    /** The versions of clang and lld, in one line without paths. */
     String version(Path scratch) {
         return version(clang, scratch) + ", " + version(lld, scratch);
     }

@@ -10,17 +10,13 @@ import java.time.Duration;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says from where pagetwin downloads Debian's packages, and with which keys apt verifies them. The host itself may run
- * another distribution that has apt, such as Ubuntu.
+ * From where Debian's packages are downloaded, and with which keys apt verifies them.
  *
- * @param url the mirror's directory that contains {@code dists} and {@code pool}. Security updates come from this URL
- *     plus {@code -security}. If null, the mirror in the host's apt sources is used, or else Debian's default mirror
- * @param keyring the file with Debian's keys, normally {@link #KEYRING}. If it is missing, the keys are downloaded from
- *     the host's distribution
- * @param allowExpired whether to accept correctly signed package lists after their Valid-Until date
+ * @param url has {@code dists} and {@code pool}; plus {@code -security}, it has the updates. If null, the mirror of the
+ *     host's apt, or else Debian's default
+ * @param keyring if it is missing, the keys are downloaded from the host's distribution
  */
 public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
-    /** The keyring installed by debian-archive-keyring. */
     public static final Path KEYRING = Path.of("/usr/share/keyrings/debian-archive-keyring.gpg");
 
     static final String KEYRING_PACKAGE = "debian-archive-keyring";
@@ -28,7 +24,6 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
     /** A file below {@code /usr/share} in which Ubuntu names Debian's default mirror. */
     private static final String DEFAULT_MIRROR_FILE = "python-apt/templates/Debian.info";
 
-    /** The URLs of the main archive and of security updates. */
     record Sites(String main, String security) {
         static Sites at(String url) {
             String main = url.replaceFirst("/+$", "");
@@ -37,8 +32,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
     }
 
     /**
-     * Returns the URLs to download from. Call this only when a download is needed, so that a host that knows no mirror
-     * can still use the packages in pagetwin's cache.
+     * Call this only for a download, so that a host that knows no mirror can still use the cache.
      *
      * @throws SetupException if no mirror is known
      */
@@ -49,7 +43,6 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
         return AptSources.ofHost(scratch).debianSites().orElseGet(() -> defaultSites(scratch));
     }
 
-    /** Looks up Debian's default mirror, for a host whose apt sources name none. */
     private Sites defaultSites(Path scratch) {
         try {
             Path file = fileOfHostPackage(DEFAULT_MIRROR_FILE, "python-apt-common", scratch);
@@ -64,23 +57,15 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
         }
     }
 
-    /**
-     * Returns the file with Debian's keys: {@link #keyring} if it is readable, or else the host distribution's copy.
-     */
     Path keys(Path scratch) {
         return Files.isReadable(keyring)
                 ? keyring
                 : fileOfHostPackage("keyrings/" + KEYRING.getFileName(), KEYRING_PACKAGE, scratch);
     }
 
-    /**
-     * Returns a file from a package of the host's distribution. If the package is not installed, the host's apt
-     * downloads and verifies it, and it is unpacked in {@code scratch}. That needs no root.
-     *
-     * @param file the file's path below {@code /usr/share}
-     */
+    /** {@code file} is below {@code /usr/share}. A package that is not installed is unpacked in {@code scratch}. */
     private Path fileOfHostPackage(String file, String packageName, Path scratch) {
-        // The keyring is in /usr/share/keyrings, so this is /usr/share/FILE. A test can move both to another root.
+        // This is /usr/share/FILE, unless a test has moved the keyring to another root.
         Path installed = Directories.parent(keyring).resolveSibling(file);
         if (Files.isReadable(installed)) {
             return installed;

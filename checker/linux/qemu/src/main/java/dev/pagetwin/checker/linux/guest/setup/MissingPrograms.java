@@ -7,7 +7,6 @@ import java.util.List;
 
 /** Lists the programs that the user must install, because the host lacks them and {@link Setup} cannot fetch them. */
 record MissingPrograms(KernelCache cache, QemuAndCompilers tools) {
-    /** The programs that the user must install before this host can build and boot a kernel. */
     List<String> forKernelBuilds() {
         List<String> missing = forGuests(/* needsCrossCompiler= */ true);
         missing.addAll(HostPackages.missing(List.of("patch")));
@@ -15,10 +14,7 @@ record MissingPrograms(KernelCache cache, QemuAndCompilers tools) {
         return missing;
     }
 
-    /**
-     * The programs that the user must install before a guest can run. With apt, pagetwin fetches QEMU, bubblewrap and
-     * the cross compiler itself. It never fetches the host's own C compiler.
-     */
+    /** With apt, pagetwin fetches QEMU, bubblewrap and the cross compiler, but never the host's C compiler. */
     List<String> forGuests(boolean needsCrossCompiler) {
         List<String> missing = new ArrayList<>();
         if (!Apt.isAvailable()) {
@@ -41,7 +37,6 @@ record MissingPrograms(KernelCache cache, QemuAndCompilers tools) {
         return missing;
     }
 
-    /** Throws a {@link SetupException} with the command that installs the missing programs, if any. */
     static void requireNone(List<String> missing) {
         if (!missing.isEmpty()) {
             throw new SetupException(HostPackages.advice(missing));

@@ -17,18 +17,10 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Collects the kernel modules that a QEMU guest needs for swap and files: block devices, compressors and ext4.
- *
- * @param root the directory below which the modules are: a build tree, or a directory of installed modules
- * @param release the kernel's release, as {@code uname -r} prints it
- * @param xz the program that decompresses modules
- * @param scratch a directory for temporary files
- */
+/** Collects the modules that a guest needs for swap and files, from a build tree or installed modules. */
 record Modules(Path root, String release, Path xz, Path scratch) {
     private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext4|crc32c_generic");
 
-    /** Copies the needed modules and their dependencies to a directory, and decompresses them there. */
     void copyNeededTo(Path to) throws IOException {
         Map<String, Path> available = byModuleName(candidates(root));
         Set<String> visited = new HashSet<>();
@@ -37,7 +29,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         }
     }
 
-    /** Lists the files that may be modules. A build tree is large, so its modules are looked up in modules.order. */
+    /** A build tree is large, so its modules are looked up in modules.order. */
     private static List<Path> candidates(Path root) {
         Path order = root.resolve("modules.order");
         boolean isBuildTree = Files.isRegularFile(order) && Files.isRegularFile(root.resolve("Module.symvers"));
@@ -52,7 +44,6 @@ record Modules(Path root, String release, Path xz, Path scratch) {
                 .toList();
     }
 
-    /** Indexes files by module name. The file {@code lzo-rle.ko.xz} is the module {@code lzo_rle}. */
     private static Map<String, Path> byModuleName(List<Path> files) {
         Map<String, Path> modules = new TreeMap<>();
         for (Path file : files) {
@@ -72,7 +63,6 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         return modules.keySet().stream().filter(NEEDED.asMatchPredicate()).toList();
     }
 
-    /** Skips a module that is not available, or was already visited. */
     private void copyWithDependencies(String name, Map<String, Path> available, Set<String> visited, Path to)
             throws IOException {
         Path original = available.get(withUnderscores(name));
@@ -103,7 +93,6 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         return directory.resolve(name.substring(0, name.length() - ".xz".length()));
     }
 
-    /** Throws unless the decompressed copy of a module was built for this release. The message names the original. */
     private void checkRelease(Path original, Path copy) {
         // The field vermagic has the release, and then build options: "6.12.0 SMP mod_unload aarch64".
         String builtFor = modinfoField(Directories.readBytes(copy), "vermagic");
@@ -113,13 +102,11 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         }
     }
 
-    /** Lists the needed modules in a directory that {@link #copyNeededTo} has filled, each after its dependencies. */
     static List<Path> loadOrder(Path directory) throws IOException {
         Map<String, Path> available = byModuleName(Directories.filesBelow(directory));
         return dependenciesFirst(neededAmong(available), available, /* visited= */ new HashSet<>());
     }
 
-    /** Lists the named modules, each after its dependencies. Skips those that are unavailable or already visited. */
     private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> available, Set<String> visited)
             throws IOException {
         List<Path> order = new ArrayList<>();
@@ -133,13 +120,12 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         return order;
     }
 
-    /** The dependencies in a module's modinfo; empty if it lists none. */
     static List<String> dependenciesOf(byte[] module) {
         String names = modinfoField(module, "depends");
         return names.isEmpty() ? List.of() : List.of(names.split(","));
     }
 
-    /** The value of a modinfo field, which a module stores as {@code name=value} between NULs. Empty if absent. */
+    /** A module stores each field as {@code name=value} between NULs. Empty if absent. */
     private static String modinfoField(byte[] module, String name) {
         Matcher value =
                 Pattern.compile("\0" + name + "=([^\0]*)").matcher(new String(module, StandardCharsets.ISO_8859_1));

@@ -18,26 +18,19 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Downloads Debian's QEMU, and tests whether a given QEMU program is usable. To be usable, it must store MTE tags
- * correctly, and run pagetwin's QEMU plugin, which watches the guest's kernel.
- */
+/** Downloads Debian's QEMU, and tests whether a QEMU is usable: it must store MTE tags and run the plugin. */
 final class Qemu {
-    /** The oldest usable major version. QEMU 7.2 stores only one byte of MTE tags per page, and 10.0 is right. */
+    /** QEMU 7.2 stores only one byte of MTE tags per page, and 10.0 is right. */
     static final int OLDEST_MAJOR_VERSION = QemuVersion.OLDEST.major();
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
 
-    /** The name of the file that {@link #trial} boots in place of a kernel. */
     static final String TRIAL_IMAGE = "trial-image";
 
     private static final int TRIAL_MEGABYTES = 8;
 
-    /**
-     * The contents of {@link #TRIAL_IMAGE}. The first instruction calls the plugin, which then has to find the guest's
-     * registers and memory. The other three make the PSCI call SYSTEM_OFF (0x84000008), which ends QEMU.
-     */
+    /** The first instruction calls the plugin. The other three make the PSCI call SYSTEM_OFF, which ends QEMU. */
     private static final List<Integer> TRIAL_INSTRUCTIONS = List.of(
             Protocol.HYPERCALL,
             0x52800100 /* mov w0, 8 */,
@@ -46,7 +39,6 @@ final class Qemu {
 
     private Qemu() {}
 
-    /** Returns QEMU's version. Fails if it is too old or cannot load plugins. */
     static String version(Path program, Path scratch) {
         Subprocess.Result result = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
         Matcher matcher = VERSION.matcher(result.out());
@@ -58,7 +50,7 @@ final class Qemu {
             throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST_MAJOR_VERSION
                     + " or newer: 7.2 stores one tag byte per page instead of one tag per granule");
         }
-        // "-d help" lists what QEMU can log. Only a build with plugin support lists "plugin".
+        // Only a build with plugin support lists "plugin" in "-d help".
         String logItems = new Subprocess(program.toString(), "-d", "help")
                 .run(scratch, Duration.ofMinutes(1))
                 .out();
@@ -68,7 +60,6 @@ final class Qemu {
         return version;
     }
 
-    /** Whether PATH has a QEMU that {@link #version} accepts. */
     static boolean isInstalled(Path scratch) {
         Path program = Subprocess.findOnPath(PROGRAM);
         try {
@@ -78,11 +69,7 @@ final class Qemu {
         }
     }
 
-    /**
-     * Tests a QEMU by running {@link #TRIAL_INSTRUCTIONS} in it, with the plugin and in the sandbox.
-     *
-     * @throws SetupException if QEMU or the plugin does not work
-     */
+    /** @throws SetupException if QEMU or the plugin does not work */
     static void trial(VmHost host, Path scratch) throws IOException {
         VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
@@ -93,8 +80,7 @@ final class Qemu {
         // The plugin reads from stdin when it starts, and zeros are valid input.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
         command.addAll(vm.confinedCommand());
-        // Send the guest's console to QEMU's device "null". QEMU could not open /dev/stderr, because stderr is
-        // redirected to a file outside the sandbox.
+        // QEMU could not open /dev/stderr for the console, because stderr goes to a file outside the sandbox.
         command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
         Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
         // A working plugin prints a report of the executed code when QEMU ends, so the output must not be empty.
@@ -103,17 +89,15 @@ final class Qemu {
         }
     }
 
-    /** Replaces the cache's QEMU directory with a link to the user's QEMU, so that later runs use that program. */
+    /** The link makes later runs use the user's QEMU. */
     static void linkIntoCache(Path program, Path directory) {
         Directories.replaceAtomically(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
 
-    /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.fetchWithDependencies(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
             new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
             BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
-            // Each launcher is a script that runs a program with the copied libraries. $here is the script's directory.
             BundledPrograms.writeLauncher(to, PROGRAM, " -L \"$here/share\"");
             BundledPrograms.writeLauncher(to, "xz", "");
         });

@@ -16,14 +16,8 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Provides the tools that {@link Setup} needs on the host: QEMU, a cross compiler for arm64, and bubblewrap, which
- * sandboxes the other two. On first use of a tool, {@link ToolFinder} finds or downloads a copy that passes its
- * <em>trial</em>, a short test run. This class supplies the trials, and remembers the results.
- *
- * <p>This class also compiles pagetwin's two C programs: the QEMU plugin, and the <em>executor</em>, which is the
- * guest's init process.
- *
- * <p>The caller must hold the {@link SetupLock}.
+ * Provides QEMU, the cross compiler and bubblewrap, each once it has passed a short trial, and compiles the plugin and
+ * the executor. The caller must hold the {@link SetupLock}.
  */
 final class QemuAndCompilers {
     private final KernelCache cache;
@@ -33,7 +27,7 @@ final class QemuAndCompilers {
     /** The clang and lld that build kernels; null to build with gcc. */
     private @Nullable Llvm llvm;
 
-    // Each of these four fields is null until its tool is first needed. turnSandboxOff() sets the sandbox earlier.
+    // These four are null until first needed. turnSandboxOff() sets the sandbox earlier.
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost qemuHost;
     private @Nullable Toolchain toolchain;
@@ -54,17 +48,14 @@ final class QemuAndCompilers {
         toolchain = null;
     }
 
-    /** From now on, takes QEMU, the cross compiler and bubblewrap only from the cache or a download, not from PATH. */
     void ignorePath() {
         finder.ignorePath();
     }
 
-    /** Whether the sandbox has already passed its trial, or is turned off. */
     boolean isSandboxChosen() {
         return sandbox != null;
     }
 
-    /** Returns a sandbox that has passed its trial, or {@link Sandbox#NONE} if the sandbox is turned off. */
     Sandbox sandbox() {
         if (sandbox != null) {
             return sandbox;
@@ -79,7 +70,7 @@ final class QemuAndCompilers {
             return sandbox;
         } catch (SetupException e) {
             if (!finder.isInterruptedOrDiskFull()) {
-                // Delete the fetched bubblewrap. Otherwise later runs would prefer it to one that the user installs.
+                // Otherwise later runs would prefer the fetched bubblewrap to one that the user installs.
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
@@ -89,15 +80,11 @@ final class QemuAndCompilers {
         }
     }
 
-    /**
-     * Throws if no sandbox works. Call this before the trial of another tool. If the sandbox failed during that trial,
-     * the tool would get the blame, and another copy of it would be fetched in vain.
-     */
+    /** Call this before another tool's trial. Otherwise that tool would get the blame, and be fetched in vain. */
     private void requireWorkingSandbox() {
         sandbox();
     }
 
-    /** Returns a QEMU that has passed its trial, together with its sandbox. */
     VmHost workingQemu() {
         if (qemuHost == null) {
             requireWorkingSandbox();
@@ -112,13 +99,11 @@ final class QemuAndCompilers {
         return qemuHost;
     }
 
-    /** Tests the user's QEMU. If it works, a link in the cache makes later runs use it too. */
     void adoptQemu(Path qemu) {
         tryQemu(qemu.toAbsolutePath(), plugin());
         Qemu.linkIntoCache(qemu.toAbsolutePath(), cache.qemuDirectory());
     }
 
-    /** The trial of a QEMU program: checks that it runs the plugin in the sandbox, and throws if it does not. */
     private VmHost tryQemu(Path program, GuestProgram.Binary plugin) {
         String version = Qemu.version(program, cache.scratch());
         VmHost candidate = new VmHost(
@@ -128,7 +113,6 @@ final class QemuAndCompilers {
         return candidate.withVersions(new ToolVersions(version, executorCompiler, plugin.compiler()));
     }
 
-    /** Returns a cross gcc that has passed its trial, together with clang and lld if {@link #llvm} is set. */
     Toolchain toolchain() {
         if (toolchain == null) {
             requireWorkingSandbox();
@@ -142,10 +126,6 @@ final class QemuAndCompilers {
         return toolchain;
     }
 
-    /**
-     * Returns the executor. A cached build is used if the preferred cross compiler has made it, or if no cross compiler
-     * is installed. Otherwise {@link #crossGcc} builds it.
-     */
     GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
@@ -156,17 +136,14 @@ final class QemuAndCompilers {
         return binary;
     }
 
-    /** Lists the cross compilers, the preferred one first. If PATH is ignored, only the fetched one counts. */
     private List<Path> installedCrossCompilers() {
         return finder.usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
     }
 
-    /** Returns a cross gcc that has passed its trial. Fetches one if necessary. */
     private Path crossGcc() {
         return Path.of(toolchain().prefix() + "gcc");
     }
 
-    /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
         return GuestProgram.plugin(cache)
                 .cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), QemuAndCompilers::hostCompiler);
@@ -177,11 +154,6 @@ final class QemuAndCompilers {
         return HostPackages.findOnPath(List.of("cc")).get(0);
     }
 
-    /**
-     * Returns a sandbox that can see the files that a program needs to run.
-     *
-     * @param cacheDirectory the directory into which this kind of tool is fetched, together with its libraries
-     */
     private Sandbox sandboxFor(Path program, Path cacheDirectory) {
         // A link in the cache points to the user's own program, which needs files of the host.
         boolean wasFetched = program.startsWith(cacheDirectory) && !Files.isSymbolicLink(program);

@@ -15,19 +15,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * A file lock that lets only one run of pagetwin at a time fill the cache of downloaded tools and kernels. The holder
- * also deletes the cache's temporary files, including those that a killed run has left.
- *
- * @param progress receives a message while this run waits for the lock
- * @param stop ends the wait, as after Ctrl-C
- */
+/** A file lock that lets one run at a time fill the cache. The holder also deletes stale temporary files. */
 record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * Does some work under the lock.
-     *
      * @throws SetupException if the work fails or the wait is stopped. If the disk is full, the message says so in
      *     place of the original error
      */
@@ -82,8 +74,8 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
             try {
                 Directories.delete(directory);
             } catch (IOException stillInUse) {
-                // The apt or tar of a killed run may still be writing there. The leftover files do no harm, because
-                // each run uses new names. A later run will delete them.
+                // The apt or tar of a killed run may still be writing there. Each run uses new names, so the leftovers
+                // can wait for a later run.
             }
         }
     }

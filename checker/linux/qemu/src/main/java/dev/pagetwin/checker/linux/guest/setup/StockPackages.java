@@ -14,22 +14,16 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Fetches Debian's ("stock") kernels, their sources and a C library for the guest, on behalf of {@link Setup}. The
- * caller must hold the {@link SetupLock}.
- */
+/** Fetches stock kernels, their sources and a C library. The caller must hold the {@link SetupLock}. */
 record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Consumer<String> progress) {
     private static final List<String> LIBC_PACKAGES =
             List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
 
-    /** Returns a stock kernel from the cache, or fetches it. */
     KernelImage kernel(KernelVersion wanted) {
-        // For example "6.12", "6.12-16k" or "newest".
         String requestedName = wanted.version() + wanted.pageSizeSuffix();
         for (KernelImage image : cache.kernels()) {
             Path directory = cache.stockKernelDirectory(image.name());
-            // A kernel that was fetched as "newest" is cached under its version number. An empty marker file called
-            // "newest" in its directory identifies it.
+            // A kernel that was fetched as "newest" is cached under its version, with a marker file of that name.
             boolean isRequested = image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName));
             if (isRequested) {
                 if (Checksums.intact(directory)) {
@@ -41,7 +35,6 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         return fetchKernel(wanted, requestedName);
     }
 
-    /** Downloads the newest Debian kernel of the wanted version into the cache. */
     private KernelImage fetchKernel(KernelVersion wanted, String requestedName) {
         KernelVersion.Offer offer = wanted.findNewestOffer(
                 suite -> downloads.guestApt(suite).kernelPackagesMatching(wanted.imagePackageNames()), log);
@@ -61,12 +54,6 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         return cache.kernel(name);
     }
 
-    /**
-     * Copies the files that are needed to boot one of Debian's kernels into the directory {@code to}: the image, the
-     * config and a few modules.
-     *
-     * @param root the directory into which all packages of the kernel were unpacked
-     */
     private void keepBootFiles(Path root, String release, Path to) throws IOException {
         Path image = KernelPackages.Part.IMAGE
                 .findIn(root)
@@ -86,10 +73,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         Files.writeString(to.resolve("release"), release + "\n");
     }
 
-    /**
-     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests, and fetches it if necessary. If
-     * that is impossible because the host has no apt, the returned directory does not exist.
-     */
+    /** The directory does not exist if the cache lacks the sysroot and the host has no apt. */
     Path libc() {
         Path directory = cache.root().resolve("libc");
         if (!Files.exists(directory) && Apt.isAvailable()) {
@@ -104,12 +88,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
     }
 
-    /**
-     * Unpacks the sources of a stock kernel, and returns the version of their Debian package.
-     *
-     * @param tree the directory to create
-     * @param directories the parts of the tree to unpack. An empty list unpacks the whole tree
-     */
+    /** Returns the version of the Debian package. Empty {@code directories} unpack the whole tree. */
     String sources(String version, Path tree, List<String> directories) {
         KernelVersion wanted = KernelVersion.of(version);
         Pattern sourcePackageNames = Pattern.compile("linux-source-\\d.*");
@@ -127,8 +106,8 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
                     .inDirectory(destination)
                     .run(unpacked, Duration.ofMinutes(15))
                     .outputOrThrow(name + ": cannot be unpacked, ");
-            // Debian appends rules to .gitignore that make git ignore the whole tree, so delete those rules. If only
-            // some directories were unpacked, there is no .gitignore and sed fails, which does no harm.
+            // Debian's rules in .gitignore make git ignore the whole tree. A partial tree has no such file, and sed
+            // fails, which does no harm.
             new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
                     .run(unpacked, Duration.ofMinutes(1));
         });

@@ -18,7 +18,6 @@ enum Suite {
         return Output.lowerCaseName(this).replace('_', '-');
     }
 
-    /** Lines of sources.list for one architecture. */
     List<String> lines(Mirror.Sites sites, Path keyring, String architecture) {
         String head = "deb [arch=" + architecture + " signed-by=" + keyring + "] ";
         String own = head + sites.main() + " " + word() + " main";

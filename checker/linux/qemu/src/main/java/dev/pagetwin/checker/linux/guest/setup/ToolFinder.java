@@ -11,18 +11,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Decides which copy of a tool, such as QEMU, pagetwin uses: the one in its cache, one on PATH, or a new download from
- * Debian. A copy must pass a <em>trial</em>, which is a short test run.
- */
+/** Picks the copy of a tool that passes its trial: the cache's, one on PATH, or a new download. */
 final class ToolFinder {
     private final KernelCache cache;
     private final DebianDownloads downloads;
     private final Consumer<String> log;
-    /** Tells whether the run should end, as after Ctrl-C. */
     private final Stop stop;
 
-    /** Whether tools on PATH may be used. */
     private boolean usesPath = true;
 
     ToolFinder(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
@@ -41,14 +36,9 @@ final class ToolFinder {
     }
 
     /**
-     * Finds a working tool, and returns the result of its trial. If the cache has a copy of the tool, only that copy is
-     * tried: either the user has chosen it, or an earlier run has fetched it. Otherwise the programs on PATH are tried,
-     * unless PATH is ignored. If no candidate passes, the tool is fetched.
+     * If the cache has a copy, PATH is not tried: the user has chosen that copy, or a run has fetched it.
      *
-     * @param name the tool's name in the log
-     * @param cached the path of the cache's copy, which need not exist
-     * @param onPath the copies on PATH
-     * @param trial tests a candidate, and throws {@link SetupException} if it does not work
+     * @param trial throws {@link SetupException} if a candidate does not work
      * @param fetch downloads the tool to {@code cached}
      */
     <T> T findOrFetch(
@@ -69,8 +59,7 @@ final class ToolFinder {
                 log.accept(name + ": passing over " + e.getMessage());
             }
         }
-        // Without apt nothing can be fetched, so tell the user that PATH has no working program. If the user has asked
-        // to ignore PATH, that would not help, and fetch.get() below reports the missing apt instead.
+        // Without apt nothing can be fetched. If PATH is ignored, fetch.get() reports the missing apt.
         if (usesPath && !Apt.isAvailable()) {
             String program = Directories.name(cached);
             throw new SetupException(

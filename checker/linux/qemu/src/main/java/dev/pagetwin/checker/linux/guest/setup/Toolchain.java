@@ -12,27 +12,21 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The compiler and binutils for arm64, with the sandbox in which they run. The sandbox is needed because their input
- * comes from the patch under test, which is not trusted.
+ * The compiler and binutils for arm64. They run in a sandbox, because the patch under test is not trusted.
  *
- * @param prefix what precedes {@code gcc}, {@code ld} and the other tools in their paths: kbuild's
- *     {@code CROSS_COMPILE}
- * @param llvm the clang and lld that replace gcc and ld in kernel builds; null to use gcc and ld
+ * @param prefix kbuild's {@code CROSS_COMPILE}
+ * @param llvm null to build kernels with gcc and ld
  */
 public record Toolchain(
         String prefix, Sandbox sandbox, @Nullable Llvm llvm) {
-    /**
-     * gcc's flags for every C file of a kernel. To tell which source lines a test has run, pagetwin needs DWARF line
-     * tables that mark where each statement starts.
-     */
+    /** Coverage of source lines needs DWARF line tables that mark where each statement starts. */
     public static final String FLAGS = "-g1 -gstatement-frontiers -pipe";
 
-    /** Matches the paths that are safe to give to kbuild, which passes them to the shell without quotes. */
+    /** The paths that are safe for kbuild, which passes them to the shell without quotes. */
     public static final String KBUILD_PATH = "[\\p{L}\\w/.+@~-]+";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    /** A toolchain that builds kernels with gcc. */
     public Toolchain(String prefix, Sandbox sandbox) {
         this(prefix, sandbox, null);
     }
@@ -41,17 +35,15 @@ public record Toolchain(
         return new Toolchain(prefix, other, llvm);
     }
 
-    /** The path of the kernel's compiler. */
     public String compiler() {
         return llvm == null ? prefix + "gcc" : llvm.clang().toString();
     }
 
-    /** The compiler flags for every C file of a kernel. */
     public String flags() {
         return llvm == null ? FLAGS : Llvm.FLAGS;
     }
 
-    /** The arguments for make that select the tools of this toolchain. The caller selects {@link #compiler} itself. */
+    /** The caller selects {@link #compiler} itself. */
     public List<String> kbuildVariables() {
         if (llvm == null) {
             return List.of("CROSS_COMPILE=" + prefix);
@@ -64,29 +56,20 @@ public record Toolchain(
         return variables;
     }
 
-    /**
-     * Runs a tool such as {@code nm} in a directory. The sandbox is extended to let it read that directory.
-     *
-     * @throws SetupException if the tool cannot be started, times out, or is interrupted
-     */
+    /** @throws SetupException if the tool cannot be started, times out, or is interrupted */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
         return new Subprocess(command(directory, tool, arguments))
                 .inDirectory(directory)
                 .run(temporaryDirectory(), TIMEOUT);
     }
 
-    /** The command line of {@link #run}. */
     public List<String> command(Path directory, String tool, String... arguments) {
         return sandbox.withReadable(directory)
                 .wrap(Stream.concat(Stream.of(prefix + tool), Stream.of(arguments))
                         .toList());
     }
 
-    /**
-     * Returns the versions of the kernel's compiler and linker, in one line without paths.
-     *
-     * @throws SetupException if the compiler does not run
-     */
+    /** @throws SetupException if the compiler does not run */
     public String version() {
         if (llvm != null) {
             return llvm.version(temporaryDirectory());

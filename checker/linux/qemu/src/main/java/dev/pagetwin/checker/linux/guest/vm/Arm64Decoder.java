@@ -5,33 +5,20 @@ import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Decodes page table descriptors, TLB invalidation instructions (TLBI) and barriers (DSB), which are encoded as in the
- * Arm Architecture Reference Manual. pagetwin's QEMU plugin reports their raw bits as a kernel runs, and
- * {@link MmuEventDecoder} passes them here.
- *
- * <p>Throughout, {@code pageBits} is the log2 of the page size.
- */
+/** Decodes descriptors, TLBIs and DSBs as in the Arm ARM. {@code pageBits} is the log2 of the page size. */
 final class Arm64Decoder {
-    /**
-     * The memory type of a page with MTE tags. A descriptor gives its type as an index into the register MAIR_EL1, and
-     * Linux calls this index {@code MT_NORMAL_TAGGED}.
-     */
+    /** Linux's {@code MT_NORMAL_TAGGED}, an index into MAIR_EL1. */
     private static final int TAGGED_MEMORY_TYPE = 1;
 
     /** The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11). */
     private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
-    /**
-     * The log2 of the size of the largest block. A block is an entry above the last level that maps memory directly.
-     * With 48 address bits, no block is larger than 1 GB.
-     */
+    /** With 48 address bits, no block is larger than 1 GB. */
     private static final int MAX_BLOCK_SHIFT = 30;
 
     /** Set in a page or table descriptor, and clear in a block descriptor. */
     static final long PAGE_OR_TABLE = 1 << 1;
 
-    // The positions of bits in a descriptor. DBM is "dirty bit modifier"; PXN and UXN forbid execution.
     private static final int VALID_BIT = 0;
     private static final int USER_BIT = 6;
     private static final int READ_ONLY_BIT = 7;
@@ -45,10 +32,8 @@ final class Arm64Decoder {
 
     private static final int ADDRESS_BITS = 48;
 
-    /** The lowest bit of the ASID in a TLBI's operand. */
     private static final int TLBI_ASID_BIT = 48;
 
-    // The values of a TLBI's field CRm for which the operand is a range of addresses. See the tables at tlbi().
     private static final int CRM_INNER_SHAREABLE_RANGE = 2;
     private static final int CRM_OUTER_SHAREABLE_RANGE = 5;
     private static final int CRM_LOCAL_RANGE = 6;
@@ -58,19 +43,13 @@ final class Arm64Decoder {
     private static final int OP2_VAAE1 = 3;
     private static final int OP2_VAALE1 = 7;
 
-    /** This bit of op2 is set if the TLBI's operand gives addresses. */
     private static final int OP2_HAS_ADDRESS_BIT = 0;
 
-    /** This bit of op2 is set if the TLBI invalidates only the last level of the page table. */
     private static final int OP2_LAST_LEVEL_BIT = 2;
 
     private Arm64Decoder() {}
 
-    /**
-     * Decodes a descriptor, or returns null if it is invalid.
-     *
-     * @param shift the log2 of the bytes that the descriptor covers. For a PTE it equals {@code pageBits}
-     */
+    /** {@code shift} is the log2 of the bytes that the descriptor covers. Returns null if it is invalid. */
     static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
         long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
         boolean lastLevel = shift == pageBits;
@@ -108,9 +87,8 @@ final class Arm64Decoder {
     }
 
     /**
-     * Decodes a TLBI instruction. Its field CRm says which CPUs it reaches, and whether it takes one address or a
-     * range. Its field op2 says what it invalidates. If only the last level is invalidated, the CPU may keep cached
-     * entries of the upper tables.
+     * The field CRm says which CPUs a TLBI reaches, and op2 what it invalidates. If only the last level is invalidated,
+     * the CPU may keep cached entries of the upper tables.
      *
      * <pre>
      * CPUs             CRm with one address  CRm with a range
@@ -133,7 +111,7 @@ final class Arm64Decoder {
         long crm = field(instruction, /* lowest= */ 8, /* width= */ 4);
         long op2 = field(instruction, /* lowest= */ 5, /* width= */ 3);
         boolean range = crm == CRM_INNER_SHAREABLE_RANGE || crm == CRM_OUTER_SHAREABLE_RANGE || crm == CRM_LOCAL_RANGE;
-        boolean local = crm >= CRM_LOCAL_RANGE; // 6 or 7
+        boolean local = crm >= CRM_LOCAL_RANGE;
         boolean everyAsid = op2 == OP2_VMALLE1 || op2 == OP2_VAAE1 || op2 == OP2_VAALE1;
         boolean everyAddress = !bit(op2, OP2_HAS_ADDRESS_BIT);
         boolean lastLevelOnly = bit(op2, OP2_LAST_LEVEL_BIT);
@@ -154,17 +132,13 @@ final class Arm64Decoder {
     }
 
     /**
-     * The pages that a TLBI names, from {@code first} up to but not including {@code end}.
+     * The pages from {@code first} up to {@code end}, exclusive. None if the operand names another page size than the
+     * CPU's, since the CPU may then ignore the TLBI.
      *
-     * <p>The operand may also name a page size, which Arm calls the translation granule. If that is not the CPU's page
-     * size, the CPU may ignore the instruction, so it counts as naming no pages.
-     *
-     * @param level the instruction's hint of the page table level at which the address is mapped, where 3 is a PTE and
-     *     2 is a PMD; 0 for no hint
+     * @param level the hint of the page table level: 3 for a PTE, 2 for a PMD, and 0 for no hint
      */
     private record TlbiOperand(long first, long end, long level) {
         private static final int LAST_LEVEL = 3;
-        /** The log2 of the 8 bytes of a descriptor. */
         private static final int DESCRIPTOR_SHIFT = 3;
 
         private static final int SHIFT_4K = 12;
@@ -187,7 +161,6 @@ final class Arm64Decoder {
             long level = field(operand, /* lowest= */ 44, /* width= */ 2);
             long granule = field(operand, /* lowest= */ 46, /* width= */ 2);
             if (granule == 0) {
-                // The instruction has no hint of page size or level.
                 return new TlbiOperand(page, page + 1, /* level= */ 0);
             }
             TlbiOperand named = new TlbiOperand(page, page + 1, level);
@@ -203,24 +176,22 @@ final class Arm64Decoder {
             return SHIFT_4K + 2 * (granule - 1);
         }
 
-        /** With 4K pages, returns 1 for a PTE and 512 for a PMD. Returns {@link Invalidated#ANY} without a hint. */
+        /** With 4K pages, 1 for a PTE and 512 for a PMD. {@link Invalidated#ANY} without a hint. */
         long pagesPerEntryAtLevel(int pageBits) {
-            // A table fills one page, and so has 2^bitsPerLevel entries.
             int bitsPerLevel = pageBits - DESCRIPTOR_SHIFT;
             return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * bitsPerLevel);
         }
     }
 
-    /** Decodes a DSB that orders stores, and possibly loads too. The plugin does not report DSBs for loads only. */
+    /** The plugin does not report DSBs for loads only. */
     static Barrier dsb(int instruction, int cpu) {
         // Only a full barrier, which orders loads as well as stores, waits for earlier TLBIs.
         boolean ordersLoads = bit(instruction, 8);
-        // Bits 10 and 11 give the barrier's domain. The value 1 means non-shareable: this CPU only.
+        // Bits 10 and 11 give the domain, and 1 means this CPU only.
         boolean nonShareable = field(instruction, /* lowest= */ 10, /* width= */ 2) == 1;
         return new Barrier(/* full= */ ordersLoads, /* local= */ nonShareable, cpu);
     }
 
-    /** Extracts {@code width} bits, starting at bit {@code lowest}. */
     private static long field(long bits, int lowest, int width) {
         return (bits >>> lowest) & ((1L << width) - 1);
     }

@@ -17,7 +17,6 @@ public enum CSources {
     /** The QEMU plugin, which watches the guest's kernel. */
     PLUGIN("plugin");
 
-    /** The header that {@link ProtocolHeader} generates. */
     public static final String PROTOCOL_HEADER = "protocol.h";
 
     private static final Pattern LOCAL_INCLUDE = Pattern.compile("(?m)^#include \"(.+)\"\n");
@@ -28,17 +27,15 @@ public enum CSources {
         this.program = program;
     }
 
-    /** The program's name, which is also that of its directory and of its main file. */
     public String program() {
         return program;
     }
 
-    /** Returns the text of one of the program's files. */
     public String text(String file) {
         return file.equals(PROTOCOL_HEADER) ? ProtocolHeader.text() : Resource.text(CSources.class, resource(file));
     }
 
-    /** Returns a file's text without its local includes and its include guard, for pasting into a single C file. */
+    /** A file without its local includes and its include guard, for pasting into a single C file. */
     public String body(String file) {
         return LOCAL_INCLUDE
                 .matcher(text(file))
@@ -47,24 +44,20 @@ public enum CSources {
                 .replace("\n\n\n", "\n\n");
     }
 
-    /** Returns the name of a file, and those of all its direct and indirect includes. Each comes after its includes. */
+    /** The file and its transitive includes, each after its own includes. */
     public List<String> withIncludes(String file) {
         List<String> ordered = new ArrayList<>();
         addAfterIncludes(file, new HashSet<>(), ordered);
         return ordered;
     }
 
-    /**
-     * Returns the text of each file of the program, by file name. The files are found by following the includes of the
-     * main file. For each header {@code x.h}, the file {@code x.c} and its includes are added too, if it exists.
-     */
+    /** Follows the includes of the main file. For each header {@code x.h}, adds {@code x.c} too if it exists. */
     public SortedMap<String, String> files() {
         SortedMap<String, String> files = new TreeMap<>();
         addTranslationUnit(program + ".c", files);
         return files;
     }
 
-    /** Returns the program's headers that a file includes directly. */
     List<String> includes(String file) {
         return LOCAL_INCLUDE
                 .matcher(text(file))
@@ -82,7 +75,6 @@ public enum CSources {
         }
     }
 
-    /** Adds a C file, its headers and their C files. Does nothing if the file was added before or does not exist. */
     private void addTranslationUnit(String source, Map<String, String> files) {
         if (files.containsKey(source) || CSources.class.getResource(resource(source)) == null) {
             return;

@@ -5,23 +5,15 @@ import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
- * An immutable set of kernel instructions, such as those that one system call has executed. An instruction is
- * identified by a number that is derived from its address, so neighbours have consecutive numbers (see {@link
- * Trace#instructionNumber}).
+ * An immutable set of kernel instructions, numbered as by {@link Trace#instructionNumber}. QEMU reports code in pieces
+ * whose ends depend on interrupts, so they are merged into maximal runs. {@code equals} compares the array by identity.
  *
- * <p>The set is stored as maximal runs of consecutive instructions: {3, 4, 5, 9} is {@code [3, 6, 9, 10]}. QEMU reports
- * executed code in pieces, whose ends depend on interrupts. Merging the pieces gives the same array for the same set.
- * Note that {@code equals} compares the array by identity.
- *
- * @param bounds for each run, its first instruction and the instruction after its last, in ascending order
+ * @param bounds the start and the exclusive end of each run, ascending: 3, 4, 5 and 9 are {@code [3, 6, 9, 10]}
  */
 public record Code(int[] bounds) {
     public static final Code NONE = new Code(new int[0]);
 
-    /**
-     * Merges ranges into a set. Each range has its start in the upper 32 bits, and its exclusive end in the lower 32.
-     * The array is sorted in place.
-     */
+    /** Each range has its start in the upper 32 bits, and its exclusive end in the lower. Sorts in place. */
     static Code of(long[] ranges) {
         Arrays.sort(ranges);
         int[] bounds = new int[2 * ranges.length];
@@ -55,14 +47,13 @@ public record Code(int[] bounds) {
         return bounds.length == 0;
     }
 
-    /** Returns the intersection of two sets, which is fast if {@code other} has few runs. */
+    /** The intersection, which is fast if {@code other} has few runs. */
     public Code within(Code other) {
         int[] intersection = new int[8];
         int count = 0;
         for (int j = 0; j < other.bounds.length; j += 2) {
             int otherStart = other.bounds[j];
             int otherEnd = other.bounds[j + 1];
-            // Visits each run of this set that overlaps the other run.
             for (int i = firstRunEndingAfter(otherStart); i < bounds.length && bounds[i] < otherEnd; i += 2) {
                 if (count == intersection.length) {
                     intersection = Arrays.copyOf(intersection, 2 * count);
@@ -74,19 +65,14 @@ public record Code(int[] bounds) {
         return new Code(Arrays.copyOf(intersection, count));
     }
 
-    /**
-     * Finds the first run that contains this instruction or a later one, and returns the index of its start in
-     * {@code bounds}. For {@code [3, 6, 9, 10]}, instruction 4 gives index 0, and instruction 6 gives index 2.
-     */
+    /** Returns the index of the run's start in {@code bounds}. */
     private int firstRunEndingAfter(int instruction) {
         int found = Arrays.binarySearch(bounds, instruction);
-        // The index of the first bound above the instruction. A failed search returns -(insertion point) - 1.
         int nextBound = found < 0 ? -found - 1 : found + 1;
         // Round down to an even index, since runs start at even indices.
         return nextBound - nextBound % 2;
     }
 
-    /** Adds these instructions to a set, and returns whether the set has grown. */
     public boolean addToAndReportGrowth(BitSet known) {
         boolean added = false;
         for (int i = 0; i < bounds.length; i += 2) {
@@ -98,7 +84,6 @@ public record Code(int[] bounds) {
         return added;
     }
 
-    /** Counts the runs that have an instruction outside {@code known}. */
     public int countRunsNotCoveredBy(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
@@ -109,14 +94,12 @@ public record Code(int[] bounds) {
         return count;
     }
 
-    /** Whether the run that starts at {@code bounds[index]} has an instruction outside {@code known}. */
     private boolean hasUnknownInstruction(int index, BitSet known) {
         return known.nextClearBit(bounds[index]) < bounds[index + 1];
     }
 
-    /** A hash that identifies the path taken through the kernel. Only the empty set has the hash 0. */
+    /** Only the empty set has the hash 0. */
     public int pathHash() {
-        // Setting the lowest bit keeps the hash from being 0.
         return isEmpty() ? 0 : Arrays.hashCode(bounds) << 1 | 1;
     }
 }

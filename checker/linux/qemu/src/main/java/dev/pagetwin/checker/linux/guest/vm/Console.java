@@ -6,13 +6,9 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/**
- * Collects the kernel's console output, which arrives on QEMU's stderr, in a background thread. The plugin ends the
- * output of each request with {@link Protocol#END_OF_CONSOLE}, and {@link #awaitOutputOfRequest} returns one such
- * piece.
- */
+/** Collects the console from QEMU's stderr in a background thread, in one piece for each request. */
 final class Console {
-    /** The most characters kept for one request, so that a kernel that prints without end cannot fill the heap. */
+    /** Characters for one request, so that a kernel that prints without end cannot fill the heap. */
     private static final int MAX_PIECE = 1 << 20;
 
     private final BlockingQueue<String> pieces = new LinkedBlockingQueue<>();
@@ -46,7 +42,6 @@ final class Console {
         pieces.addAll(List.of(piece.toString(), ""));
     }
 
-    /** Waits for the end of the current request, or of QEMU. */
     String awaitOutputOfRequest() {
         try {
             return pieces.take();

@@ -7,16 +7,12 @@ import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Records which kernel instructions each call of a test program has run. A call is a system call or a memory access.
- * For the conditional branches in the patch under test, the log also records whether they were taken. Each
- * {@link Trace} has one log.
+ * The kernel instructions that each call has run, and the outcomes of the patch's branches.
  *
- * <p>A test program can be paused between two calls, and continued later. The log of the continuation starts with a
- * copy of the earlier log. Except for {@link #allInstructions}, the queries cover only the part since the last pause.
+ * <p>Except for {@link #allInstructions}, the queries cover only the part since the last pause.
  *
- * <p>The data comes from pagetwin's QEMU plugin, in <em>blocks</em> of consecutive instructions. The plugin reports a
- * block only the first time that it runs after the program was started or continued. Each block or branch outcome is
- * one {@code long}:
+ * <p>The plugin reports a block of instructions only the first time that it runs after a start or a pause. Each block
+ * or branch outcome is one {@code long}:
  *
  * <pre>
  *                   bits 0 to 31              bits 32 to 63
@@ -29,16 +25,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class CoverageLog {
     private static final int LENGTH_MASK = 0xffff;
 
-    /** The packed blocks of one message of the plugin, and the next call to return after they ran, if any. */
+    /** {@code call} is the next to return after the blocks ran, if any. */
     private record CoverageBatch(int call, long[] blocks) {}
 
     private final List<CoverageBatch> batches = new ArrayList<>();
-    /** The number of batches that were copied from the log before the last pause. */
     private int batchesBeforePause;
-    /** The result of {@link #allInstructions}; null until that is first called. */
     private @Nullable BitSet cachedInstructions;
 
-    /** Fills this empty log with a copy of the log of a program that has paused. */
     void continueFrom(CoverageLog beforePause) {
         batches.addAll(beforePause.batches);
         batchesBeforePause = batches.size();
@@ -48,7 +41,6 @@ final class CoverageLog {
         batches.add(new CoverageBatch(call, packedBlocks));
     }
 
-    /** The instructions of the whole program, including those that ran before a pause. */
     BitSet allInstructions() {
         BitSet executed = cachedInstructions;
         if (executed == null) {
@@ -59,7 +51,7 @@ final class CoverageLog {
         return executed;
     }
 
-    /** Adds the instructions that ran since the last pause to a set. Returns whether the set has grown. */
+    /** Returns whether the set has grown. */
     boolean markExecutedSincePause(BitSet executed) {
         return markExecuted(batchesSincePause(), executed);
     }
@@ -78,7 +70,7 @@ final class CoverageLog {
         return added;
     }
 
-    /** The instructions of the calls {@code first} to {@code last}, inclusive. */
+    /** {@code last} is inclusive. */
     Code instructionsOfCalls(int first, int last) {
         return Code.of(batchesSincePause(first, last).stream()
                 .flatMapToLong(batch -> LongStream.of(batch.blocks()))
@@ -86,7 +78,7 @@ final class CoverageLog {
                 .toArray());
     }
 
-    /** The branch outcomes of the calls {@code first} to {@code last}, inclusive. */
+    /** {@code last} is inclusive. */
     List<Trace.Branch> branchesOfCalls(int first, int last) {
         List<Trace.Branch> branches = new ArrayList<>();
         for (CoverageBatch batch : batchesSincePause(first, last)) {
@@ -111,17 +103,15 @@ final class CoverageLog {
                 .toList();
     }
 
-    /** Repacks a block into the form that {@link Code} takes: the start in the upper half, and the end in the lower. */
     private static long rangeOf(long block) {
         return ((long) blockStart(block) << Integer.SIZE) | blockEnd(block);
     }
 
-    /** The first instruction of a block. The mask keeps the number in range even if the message is corrupt. */
+    /** The mask keeps the number in range even if the message is corrupt. */
     private static int blockStart(long block) {
         return (int) block & (Protocol.TEXT_INSTRUCTIONS - 1);
     }
 
-    /** The instruction after the last instruction of a block. */
     private static int blockEnd(long block) {
         return blockStart(block) + blockLength(block);
     }

@@ -3,11 +3,7 @@ package dev.pagetwin.checker.linux.guest.vm;
 import java.util.EnumSet;
 import java.util.Set;
 
-/**
- * A way in which the executor, pagetwin's program in the guest, has deviated from making one plain system call. It may
- * change, drop, split or retry a call, or alter the kernel's answer. The executor reports its detours with each call's
- * result, so that a report can say what really happened.
- */
+/** A way in which the executor has deviated from one plain system call, so that a report can say what happened. */
 public enum Detour {
     NOT_PREPARED("not made, and the error is that of its preparation"),
     NOT_MADE("not made, and the result is pagetwin's own"),
@@ -40,7 +36,6 @@ public enum Detour {
         this.text = text;
     }
 
-    /** What has happened to a call, for a note that begins with the call's name. */
     public String text() {
         return text;
     }

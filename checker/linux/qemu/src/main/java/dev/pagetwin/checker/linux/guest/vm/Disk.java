@@ -17,12 +17,10 @@ public enum Disk {
         this.blockSize = blockSize;
     }
 
-    /** The name of the image's file. */
     public String image() {
         return image;
     }
 
-    /** The arguments with which mke2fs(8) makes the image. */
     public String arguments() {
         return "-t ext4 -O none,extent,filetype,large_file -b " + blockSize + " -N 16 -m 0 " + image + " 7M";
     }

@@ -5,14 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The accesses to kernel memory that all threads made during a call, in order. They show the moments at which a racing
- * call could make a difference.
- *
- * <p>Accesses to a thread's stack and its own task, to per-CPU data, and by interrupt handlers are left out. The
- * plugin's {@code footprint.c} records the first 65,536 accesses, which are called touches.
+ * The accesses to kernel memory during a call, in order: the moments at which a racing call could matter. Stacks, the
+ * thread's own task, per-CPU data and interrupt handlers are left out. {@code footprint.c} records the first 65,536.
  */
 public record Footprint(List<Touch> touches) {
-    /** The time of a touch after the CPU has been idle. From then on, instructions no longer measure time. */
+    /** The time of a touch after the CPU has been idle, when instructions no longer measure time. */
     public static final int NO_TIME = -1;
 
     public static final Footprint NONE = new Footprint(List.of());
@@ -20,15 +17,11 @@ public record Footprint(List<Touch> touches) {
     static final int MAX_TOUCHES = 1 << 16;
 
     /**
-     * One access to data or tags.
-     *
      * @param time in instructions from the start of the call to the end of the access
      * @param section equal for touches between which the thread cannot be preempted
-     * @param instruction numbered as by {@link Trace#instructionNumber}
      */
     public record Touch(int time, int section, int instruction) {}
 
-    /** Returns whether the footprint covers the whole call, with the time of each touch. */
     public boolean complete() {
         return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.getLast().time != NO_TIME;
     }

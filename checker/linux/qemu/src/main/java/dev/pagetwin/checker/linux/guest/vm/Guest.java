@@ -18,20 +18,14 @@ import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One QEMU process with a booted kernel, and the pipes to it. {@link QemuVm} builds on this class.
- *
- * <p>Requests, such as "run this test program", go to QEMU's stdin, where pagetwin's QEMU plugin reads them. The plugin
- * passes them on to the <em>executor</em>, the guest's init process. The answers come from QEMU's stdout, as the
- * messages of {@link Protocol}, and are collected in a {@link Trace}. The kernel's console arrives on stderr.
- *
- * <p>The plugin ends QEMU when its pipe closes, so no guest outlives this JVM.
- *
- * <p>Not thread-safe. Every method may throw {@link GuestException}.
+ * One QEMU process. Requests go to its stdin, {@link Protocol} messages come from its stdout, and the console from its
+ * stderr. The plugin ends QEMU when its pipe closes, so no guest outlives this JVM. Not thread-safe. Every method may
+ * throw {@link GuestException}.
  */
 final class Guest implements AutoCloseable {
     /**
-     * The thread that starts every QEMU, and never ends. QEMU runs in a sandbox, which is killed when the thread that
-     * started it ends. The calling thread may end too early, since a {@link VmPool} keeps its VMs for other threads.
+     * QEMU's sandbox is killed when the thread that started it ends, and a {@link VmPool} keeps VMs for other threads.
+     * So one thread that never ends starts every QEMU.
      */
     private static final Executor STARTER = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "qemu-starter");
@@ -39,16 +33,13 @@ final class Guest implements AutoCloseable {
         return thread;
     });
 
-    /**
-     * The wall-clock limit for an answer, which matters only if QEMU itself hangs. If the guest's kernel hangs, the
-     * plugin notices that earlier, by counting instructions.
-     */
+    /** Matters only if QEMU itself hangs. The plugin notices a hung kernel earlier, by counting instructions. */
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(5);
 
-    /** The wall-clock limit for a boot, which may run several times as many instructions as a system call may. */
+    /** A boot may run several times as many instructions as a system call may. */
     private static final Duration BOOT_TIMEOUT = ANSWER_TIMEOUT.multipliedBy(6);
 
-    /** A message starts with its type, the number of the test program's call that it is about, and its payload size. */
+    /** A message's type, call number and payload size. */
     private static final int HEADER_BYTES = 3 * Integer.BYTES;
 
     private static final int MAX_MESSAGE_BYTES = 1 << 24;
@@ -61,11 +52,10 @@ final class Guest implements AutoCloseable {
     private final Process qemu;
     private final DataInputStream messages;
     private final Console console;
-    /** What the guest has reported during its boot, and during the requests with which QemuBoot then warms it up. */
+    /** Includes the warm-up. */
     private final Trace bootTrace = new Trace();
 
     private @Nullable String missingForSnapshots;
-    /** Runs when the plugin has stopped the guest at a hook, so that the user can attach gdb. */
     private Runnable onWaitForGdb = () -> {};
 
     private int pageSize;
@@ -114,13 +104,13 @@ final class Guest implements AutoCloseable {
         return pageSize;
     }
 
-    /** Names what this QEMU lacks for taking snapshots. Null if it can take them. */
+    /** What this QEMU lacks for snapshots; null if it can take them. */
     @Nullable
     String missingForSnapshots() {
         return missingForSnapshots;
     }
 
-    /** Returns whether the guest takes requests. After a panic or a stall, only {@link #restore} is allowed. */
+    /** After a panic or a stall, only {@link #restore} is allowed. */
     boolean acceptsRequests() {
         return !closed && !stalledOrPanicked;
     }
@@ -129,26 +119,25 @@ final class Guest implements AutoCloseable {
         return !qemu.isAlive();
     }
 
-    /** Returns the guest to a snapshot. This also works after a panic or a stall. */
+    /** Works even after a panic or a stall. */
     void restore(Protocol.Snapshot snapshot) {
         byte[] request = RequestEncoder.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (stalledOrPanicked) {
             stalledOrPanicked = false;
-            // An extra restore keeps the guest deterministic. The virtual CPU that QEMU runs first after a restore
-            // depends on the one that it ran last, and a crash can end on any CPU. The extra restore absorbs that
-            // difference, so that the one below starts from the same CPU as it would without a crash.
+            // The CPU that QEMU runs first after a restore depends on the one that it ran last, and a crash can end on
+            // any. An extra restore absorbs that difference, and keeps the guest deterministic.
             send(request);
         }
         send(request);
     }
 
-    /** Installs hooks for the next {@link #exchange}: actions that the plugin takes at given kernel instructions. */
+    /** The hooks apply to the next {@link #exchange}. */
     void install(Hooks hooks) {
         onWaitForGdb = hooks.onWaitForGdb();
         send(RequestEncoder.hooks(hooks));
     }
 
-    /** Sends a request without waiting for an answer. If QEMU has ended, the next {@link #exchange} reports why. */
+    /** Does not wait. If QEMU has ended, the next {@link #exchange} reports why. */
     void send(byte[] request) {
         if (!acceptsRequests()) {
             throw new GuestException("the guest has ended");
@@ -162,11 +151,7 @@ final class Guest implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a request, adds the answer to {@code trace}, and returns that trace.
-     *
-     * @throws GuestException if QEMU ends, falls silent or sends garbage
-     */
+    /** @throws GuestException if QEMU ends, falls silent or sends garbage */
     Trace exchange(byte[] request, Trace trace) {
         send(request);
         boolean isBootOrWarmUp = trace == bootTrace;
@@ -186,7 +171,6 @@ final class Guest implements AutoCloseable {
         return trace;
     }
 
-    /** Reads messages until one ends the request, and then reads the console output. */
     private void receiveAnswer(Trace trace, AnswerTimer timer) throws IOException {
         Protocol.Message last;
         do {
@@ -203,15 +187,14 @@ final class Guest implements AutoCloseable {
 
     private static boolean endsRequest(Protocol.Message type) {
         return switch (type) {
-            case READY -> true; // the executor waits for the next request
-            case STEP -> true; // the test program has paused between two calls
-            case STALL -> true; // the kernel makes no progress
+            case READY -> true;
+            case STEP -> true;
+            case STALL -> true;
             case RESET -> true; // the machine has reset itself, as it does after a panic
             default -> false;
         };
     }
 
-    /** Reads and handles one message, and returns its type. */
     private Protocol.Message receiveMessage(Trace trace, AnswerTimer timer) throws IOException {
         ByteBuffer header = readBytes(HEADER_BYTES);
         Protocol.Message type = MESSAGES[header.getInt()];
@@ -241,7 +224,6 @@ final class Guest implements AutoCloseable {
         return Protocol.buffer(bytes);
     }
 
-    /** Waits for a QEMU that has closed its output, and describes how it ended. */
     private GuestException awaitExitAndExplain(AnswerTimer timer) {
         int code = qemu.onExit().join().exitValue();
         String text = console.awaitOutputOfRequest();
@@ -263,10 +245,9 @@ final class Guest implements AutoCloseable {
         sandbox.kill(qemu);
     }
 
-    /** Runs an action when a time limit has passed, unless the timer is cancelled first. */
     private static final class AnswerTimer {
         private final Duration limit;
-        /** Becomes true when the limit passes, or false when the timer is cancelled. Only the first result counts. */
+        /** True when the limit passes, or false when the timer is cancelled, whichever is first. */
         private final CompletableFuture<Boolean> expired = new CompletableFuture<>();
 
         private AnswerTimer(Duration limit) {

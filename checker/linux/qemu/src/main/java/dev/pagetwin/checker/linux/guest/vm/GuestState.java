@@ -6,25 +6,20 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A small excerpt of a guest kernel's memory state, taken after a system call or memory access of a test. pagetwin's
- * QEMU plugin reads it from the kernel's data structures, in {@code state.c}.
+ * What the plugin's {@code state.c} reads after a call, about the first and last page of its range in every process.
+ * For a call without a range, the executor picks the pages. After a race, or in a user's own program, there are up to
+ * four.
  *
- * <p>The excerpt is about two virtual pages: the first and the last page of the range that the call has worked on, in
- * every process. For a call without a range, the executor picks the pages. After a race, or in a user's own program,
- * the excerpt covers up to four pages.
- *
- * @param frames the page frames that these pages used before or after the call
- * @param slots the swap slots that these pages used before or after the call, and free slots with saved tags
+ * @param frames those that these pages used before or after the call
+ * @param slots likewise, and free slots with saved tags
  * @param mappings every page table entry that refers to one of these frames or slots
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
-    /** The value of {@link Frame#slot} or {@link Mapping#slot} if there is no swap slot. */
     public static final long NO_SLOT = 0;
 
     /** The width of a swap entry's offset. The device's number is above it. */
     private static final int OFFSET_BITS = 48;
 
-    /** The flags of a {@code struct page} and its folio. */
     public enum Flag {
         FREE,
         ANONYMOUS,
@@ -35,7 +30,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         /** {@code PG_mte_lock}: the initialisation of the page's tags has begun. */
         TAG_LOCK,
         PINNED,
-        /** The page is allocated, but is neither anonymous nor in a file. No process may map it. */
+        /** Allocated, but neither anonymous nor in a file. No process may map it. */
         OWNERLESS
     }
 
@@ -44,15 +39,11 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         FREE,
         /** No swap entry refers to the slot, but the swap cache or the swap slot cache holds it. */
         CACHED,
-        /** Swap entries refer to the slot. */
         COUNTED,
-        /** The slot belongs to a shmem file. */
         SHMEM
     }
 
     /**
-     * A page frame.
-     *
      * @param flags one bit for each {@link Flag}, by ordinal
      * @param references the folio's refcount, minus the references that belong to the folio's other pages
      * @param slot the page's swap entry if the page is in the swap cache, and otherwise {@link GuestState#NO_SLOT}
@@ -63,15 +54,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         }
     }
 
-    /**
-     * A swap slot.
-     *
-     * @param entry the device and offset, see {@link #name}
-     * @param count the swap count
-     * @param savedTags whether the kernel holds saved MTE tags for the slot
-     */
     public record Slot(long entry, Use use, long count, boolean savedTags) {
-        /** Formats a swap entry as its device and offset, such as {@code 0:12}. */
         public static String name(long entry) {
             long device = entry >> OFFSET_BITS;
             long offset = entry & ((1L << OFFSET_BITS) - 1);
@@ -80,19 +63,15 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     }
 
     /**
-     * What a page table says about one virtual page. The entry is a present PTE, a PMD mapping, or a swap entry.
+     * A present PTE, a PMD mapping, or a swap entry.
      *
      * @param process the index of the address space, in the order of the kernel's task list
-     * @param descriptor the raw bits of the entry
      * @param pfn the mapped frame; 0 for a swap entry
-     * @param slot the swap entry, or {@link GuestState#NO_SLOT} if the page is present
-     * @param exclusive whether a swap entry is marked exclusive
-     * @param blockFolios for an entry in a contpte block or a PMD mapping: 1 if the first and the last page of the
-     *     block are in the same folio, and 2 if they are not. For any other entry, 0
+     * @param blockFolios in a contpte block or a PMD mapping, 1 if its first and last page are in one folio, and else
+     *     2. Elsewhere 0
      */
     public record Mapping(
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {
-        /** Whether this is part of a PMD mapping, whose descriptor has the type "block". */
         public boolean pmd() {
             return blockFolios > 0 && (descriptor & Arm64Decoder.PAGE_OR_TABLE) == 0;
         }
@@ -130,7 +109,6 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         return new Mapping(process, address, descriptor, pfn, slot, exclusive, blockFolios);
     }
 
-    /** Reads a 64-bit count, followed by that many elements. */
     private static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         List<T> list = new ArrayList<>();
         for (long left = in.getLong(); left > 0; left--) {

@@ -13,30 +13,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells pagetwin's QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
- * constants. Each value has a name. For example, {@code TASK_MM} is the offset of {@code mm} in {@code task_struct}.
- * pagetwin gets the values by compiling {@code layout.c} against the kernel, or else from the kernel's BTF and symbols.
- * {@link #pluginOption} passes them on.
- *
- * <p>The plugin needs the values mainly to read the state of pages and swap slots ({@link GuestState}), and to
- * record a <em>footprint</em>, the list of a system call's accesses to kernel memory ({@link Footprint}). If a value is
- * missing, the plugin skips the data that depends on it. To learn what a name stands for, see {@code layout.c}.
+ * Tells the plugin where a kernel build keeps its data: addresses, field offsets and constants, as {@code layout.c}
+ * names them. They come from compiling that file, or else from BTF and symbols. The plugin skips the data that depends
+ * on a missing value.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */
     public static final Layout NONE = new Layout(Map.of());
 
-    /** A name (group 1), followed by a hexadecimal address (group 2) or a decimal number (group 3). */
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
     /** With these values, the plugin keeps interrupts, the task's own memory and per-CPU data out of a footprint. */
     private static final List<String> FOOTPRINT_NAMES = List.of(
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
-    /**
-     * A function that the page allocator calls. The plugin watches it to see frames being freed. Without its address,
-     * the plugin notices a frame that was freed too early only if the frame is also overwritten.
-     */
+    /** Shows frames being freed. Without it, an early free is noticed only if the frame is also overwritten. */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
     /** The mask of {@code PG_hwpoison}, which is 0 without {@code CONFIG_MEMORY_FAILURE}. */
@@ -69,14 +60,14 @@ public record Layout(Map<String, Long> values) {
     /** For walking {@code mte_pages}, the xarray with the tags of swapped pages. */
     private static final List<String> SAVED_TAG_NAMES = words("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
 
-    /** The parts of the kernel's state that the plugin can read. Each part also needs all earlier parts. */
+    /** The parts of the kernel's state that the plugin can read. Each also needs all earlier parts. */
     public enum Part {
         PAGES(PAGE_NAMES, /* alternatives= */ List.of()),
         SWAP_SLOTS(SWAP_NAMES, /* alternatives= */ List.of(SWAP_MAP_NAMES, SWAP_TABLE_NAMES)),
         SAVED_TAGS(SAVED_TAG_NAMES, /* alternatives= */ List.of());
 
         private final List<String> required;
-        /** Further names, in one list for each kind of kernel. A kernel needs all names of only one of the lists. */
+        /** One list for each kind of kernel. A kernel needs all names of only one list. */
         private final List<List<String>> alternatives;
 
         Part(List<String> required, List<List<String>> alternatives) {
@@ -93,7 +84,7 @@ public record Layout(Map<String, Long> values) {
         return List.of(String.join(" ", lines).split(" "));
     }
 
-    /** Parses lines of {@code NAME VALUE}. The first line for a name counts, and lines of another form are ignored. */
+    /** Parses lines of {@code NAME VALUE}, and ignores others. The first line for a name counts. */
     public static Layout parse(String text) {
         Map<String, Long> values = new TreeMap<>();
         Matcher line = LINE.matcher(text);
@@ -107,7 +98,6 @@ public record Layout(Map<String, Long> values) {
         return new Layout(values);
     }
 
-    /** Returns the names that this layout lacks for reading a part and all earlier parts. */
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
@@ -117,7 +107,6 @@ public record Layout(Map<String, Long> values) {
         return missing;
     }
 
-    /** Returns the missing names of the alternative that lacks the fewest. Empty if the part has no alternatives. */
     private List<String> missingInBestAlternative(Part part) {
         return part.alternatives.stream()
                 .map(this::missingAmong)
@@ -125,7 +114,6 @@ public record Layout(Map<String, Long> values) {
                 .orElse(List.of());
     }
 
-    /** The missing names that prevent the plugin from recording a {@link Footprint}. */
     public List<String> missingForFootprints() {
         return missingAmong(FOOTPRINT_NAMES);
     }
@@ -153,7 +141,6 @@ public record Layout(Map<String, Long> values) {
         return names.stream();
     }
 
-    /** Returns the names of each part that cannot be read, and of each alternative that is incomplete. */
     private Set<String> unusableNames() {
         Set<String> unusable = new HashSet<>();
         for (Part part : Part.values()) {

@@ -5,28 +5,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The memory options that a kernel's config turns on by default: init_on_alloc, CMA, MGLRU and KASAN with hardware
- * tags. pagetwin normally boots its QEMU guests with the first three off. But if the config of a kernel that pagetwin
- * has built asks for them, {@link #parameters} keeps them on. After the boot, {@link #describeActiveOptions} tells
- * which options the kernel really uses.
- *
- * @param cmaMegabytes the size of the CMA area; 0 if there is none
+ * The memory options that a kernel's config turns on by default. Guests normally boot without init_on_alloc, CMA and
+ * MGLRU, but {@link #parameters} keeps them on. {@code cmaMegabytes} is 0 without a CMA area.
  */
 public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru, boolean hardwareKasan) {
     private static final MemoryOptions NONE = new MemoryOptions(
             /* initOnAlloc= */ false, /* cmaMegabytes= */ 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
-    /**
-     * Makes the boot print KERN_INFO messages, in which the kernel says what it has turned on. The sysctl lowers the
-     * log level again just before init starts.
-     */
+    /** The kernel says at KERN_INFO what it has turned on. The sysctl lowers the level again just before init. */
     private static final String VERBOSE_BOOT = "loglevel=7 sysctl.kernel.printk=5 ";
 
     private static final Pattern CMA_OPTION = Pattern.compile("CONFIG_CMA_SIZE_MBYTES=(\\d{1,5})\\b");
     private static final Pattern CMA_MESSAGE = Pattern.compile("cma: Reserved (\\d+) MiB");
     private static final Pattern KASAN_MESSAGE = Pattern.compile("kasan: .*\\(hw-tags, mode=(\\w+)");
 
-    /** Reads the text of a .config. */
     public static MemoryOptions of(String config) {
         Matcher cma = CMA_OPTION.matcher(config);
         return new MemoryOptions(
@@ -37,8 +29,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     }
 
     /**
-     * Enlarges the CMA area, if there is one, so that programs really get pages from it. The page allocator prefers CMA
-     * only while CMA has more than half of the free pages.
+     * The page allocator prefers CMA only while CMA has more than half of the free pages.
      *
      * @param otherMegabytes the memory of the NUMA node outside the CMA area
      */
@@ -47,9 +38,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
         return new MemoryOptions(initOnAlloc, enlarged, mglru, hardwareKasan);
     }
 
-    /**
-     * The kernel parameters that turn these options on, each followed by a space. They override the guest's defaults.
-     */
+    /** Each parameter is followed by a space. They override the guest's defaults. */
     public String parameters(int nodeMegabytes) {
         StringBuilder words = new StringBuilder(equals(NONE) ? "" : VERBOSE_BOOT);
         if (initOnAlloc) {
@@ -57,12 +46,12 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
             words.append("init_on_alloc=1 page_poison=0 ");
         }
         if (cmaMegabytes > 0) {
-            // Put the CMA area into the first NUMA node, where programs get their pages. By default it is in the last.
+            // Programs get their pages from the first NUMA node, but by default CMA is in the last.
             int start = VmConfig.RAM_BASE_MEGABYTES;
             words.append("cma=" + cmaMegabytes + "M@" + start + "M-" + (start + nodeMegabytes) + "M ");
         }
         if (mglru) {
-            // This parameter is not for the kernel. It tells pagetwin's init process in the guest to leave MGLRU on.
+            // Tells pagetwin's init, not the kernel, to leave MGLRU on.
             words.append("keep_mglru=1 ");
         }
         if (hardwareKasan) {
@@ -73,18 +62,15 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
         return words.toString();
     }
 
-    /** Whether a guest that has booted with {@link #parameters} checks the tags of the kernel's own memory. */
     public static boolean checksKernelTags(Vm vm) {
         return KASAN_MESSAGE.matcher(vm.bootTrace().console()).find();
     }
 
-    /** Whether a guest boots with any of these options. */
     public static boolean areUsedBy(VmConfig guest) {
         // parameters() adds VERBOSE_BOOT exactly if an option is on.
         return guest.parameters().contains(VERBOSE_BOOT);
     }
 
-    /** Asks a guest that has just booted with {@link #parameters} about each option. Returns phrases like "no CMA". */
     public static List<String> describeActiveOptions(Vm vm) {
         return describeActiveOptions(
                 vm.bootTrace().console(),

@@ -7,11 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Decodes what pagetwin's QEMU plugin reports about a kernel's work on page tables and TLBs. Each {@code struct event}
- * becomes an {@link MmuEvent}, which the specification can check. A message of the plugin holds an array of these
- * structs, so the methods take the message and the byte offset {@code at} of one event.
- */
+/** Decodes the plugin's {@code struct event} at the byte offset {@code at} of a message into an {@link MmuEvent}. */
 final class MmuEventDecoder {
     /** The types of {@code struct event}. Each is sent as its ordinal. */
     enum Event {
@@ -19,13 +15,10 @@ final class MmuEventDecoder {
         STORE,
         /** An invalid PTE was set to another invalid value, such as a swap entry. */
         PLACEHOLDER,
-        /** A TLB invalidation instruction. */
         TLBI,
-        /** A data synchronisation barrier, which waits for earlier TLBIs. */
         DSB,
         /** A system call such as munmap or mprotect is about to revoke access to a range. */
         REVOKE,
-        /** A thread has returned to user space. */
         RETURN,
         /** No thread could run. Reported only for a guest with one CPU. */
         IDLE,
@@ -43,11 +36,10 @@ final class MmuEventDecoder {
         UNLOCK,
         /** Page frames went to or came from the page allocator. */
         RECYCLE,
-        /** An address space has ended. */
         END
     }
 
-    // The byte offsets of the fields of struct event. Its type is at offset 0.
+    // Byte offsets in struct event. Its type is at 0.
     private static final int SHIFT_OFFSET = 1;
     private static final int CPU_OFFSET = 2;
     private static final int CPU_MASK_OFFSET = 3;
@@ -61,7 +53,6 @@ final class MmuEventDecoder {
     private static final int NOW_OFFSET = 40;
     private static final int STACK_OFFSET = 48;
 
-    /** The size of {@code struct event} in bytes. */
     static final int EVENT_BYTES = STACK_OFFSET + Protocol.EVENT_FRAMES * Long.BYTES;
 
     private static final Event[] TYPES = Event.values();
@@ -98,7 +89,6 @@ final class MmuEventDecoder {
         };
     }
 
-    /** The fields of one {@code struct event}. */
     private static final class RawEvent {
         private final Event type;
         /** The log2 of the page size. */
@@ -111,7 +101,7 @@ final class MmuEventDecoder {
         private final int asid;
         private final long thread;
 
-        // Each type of event uses these four fields in its own way. The methods below name each use.
+        // Each type of event uses these four fields in its own way.
         private final long address;
         private final long was;
         private final long now;
@@ -139,7 +129,6 @@ final class MmuEventDecoder {
             return address >>> pageBits;
         }
 
-        /** The page table entry that was written. */
         MmuEvent.Entry entry() {
             long pages = 1L << (shift - pageBits);
             int entriesPerContiguousBlock = ContpteRule.blockSize(pageBits, shift);
@@ -172,7 +161,6 @@ final class MmuEventDecoder {
             return now;
         }
 
-        /** The length of the revoked range in pages, rounded up. */
         long revokedPages() {
             long lengthInBytes = now;
             long wholePages = lengthInBytes >> pageBits;
@@ -211,7 +199,7 @@ final class MmuEventDecoder {
         return 1 << bytes.get(at + PAGE_BITS_OFFSET);
     }
 
-    /** The CPU's level of FEAT_BBM, which relaxes break-before-make. It is read from the first event of a message. */
+    /** The CPU's level of FEAT_BBM, which relaxes break-before-make. */
     static int bbmLevel(ByteBuffer bytes) {
         return bytes.get(BBM_LEVEL_OFFSET);
     }

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Builds QEMU's command line for a guest: an arm64 machine with MTE, which runs with pagetwin's QEMU plugin. */
 final class QemuCommand {
     private QemuCommand() {}
 
@@ -28,7 +27,6 @@ final class QemuCommand {
         addAll(command, "-smp", String.valueOf(guest.cpus()));
         addAll(command, "-m", String.valueOf(Protocol.NODES * guest.megabytes()));
         command.addAll(host.options());
-        // The NUMA nodes have equal amounts of memory, and all CPUs are in node 0.
         for (int node = 0; node < Protocol.NODES; node++) {
             String cpus = node == 0 ? ",cpus=0-" + (guest.cpus() - 1) : "";
             addAll(command, "-object", "memory-backend-memfd,id=m" + node + ",size=" + guest.megabytes() + "M");
@@ -44,12 +42,10 @@ final class QemuCommand {
     private static String pluginArgument(VmConfig guest) {
         List<String> options = new ArrayList<>();
         options.add("file=" + escape(guest.host().plugin()));
-        // This option turns the plugin's monitoring on, even with an empty layout. The layout says where the kernel
-        // keeps its data structures, which the plugin must know to read the kernel's state and to record footprints.
+        // This option turns the plugin's monitoring on, even with an empty layout.
         if (guest.isMonitored() || guest.footprints()) {
             options.add("layout=" + guest.layout().pluginOption());
         }
-        // The fast paths are code in the plugin that speeds up QEMU's translator.
         if (guest.host().qemuVersion().hasFastPaths() && !guest.parameters().contains(VmConfig.NO_FAST_PATHS)) {
             options.add("fastpaths=on");
         }
@@ -59,7 +55,6 @@ final class QemuCommand {
         return String.join(",", options);
     }
 
-    /** Escapes a path for use in one of QEMU's comma-separated options, by doubling each comma. */
     static String escape(Path path) {
         return path.toString().replace(",", ",,");
     }

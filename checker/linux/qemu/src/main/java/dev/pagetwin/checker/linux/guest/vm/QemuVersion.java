@@ -4,13 +4,12 @@ package dev.pagetwin.checker.linux.guest.vm;
 public record QemuVersion(int major, int minor) {
     public static final QemuVersion OLDEST = new QemuVersion(10, 0);
 
-    /** Parses a text such as {@code 11.1.3}. */
     public static QemuVersion parse(String text) {
         String[] numbers = text.split("\\.");
         return new QemuVersion(Integer.parseInt(numbers[0]), numbers.length > 1 ? Integer.parseInt(numbers[1]) : 0);
     }
 
-    /** Returns whether runs on two CPUs repeat. From 10.2 on, QEMU's RCU thread can end a CPU's turn by host time. */
+    /** From 10.2 on, QEMU's RCU thread can end a CPU's turn by host time. */
     public boolean isDeterministicOnTwoCpus() {
         return !atLeast(10, 2);
     }
@@ -21,8 +20,8 @@ public record QemuVersion(int major, int minor) {
     }
 
     /**
-     * The argument of {@code -cpu}. From 10.2 on, {@code max} has permission indirection, which cannot be turned off.
-     * With it, a store after a load leaves the PTE clean, and a correct kernel loses the data.
+     * From 10.2 on, {@code max} always has permission indirection. With it, a store after a load leaves the PTE clean,
+     * and a correct kernel loses the data.
      */
     public String cpu() {
         return atLeast(10, 2)

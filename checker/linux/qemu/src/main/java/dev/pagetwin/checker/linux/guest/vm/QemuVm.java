@@ -9,22 +9,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link Vm} that runs a real kernel in QEMU. {@link QemuBoot} creates it. It turns each method call into a request
- * to its {@link Guest}, which is the running QEMU process. Most requests run a test {@link Program}: a setup that
- * configures the guest, followed by a list of <em>calls</em>, which are system calls or memory accesses. Some calls may
- * race with each other. A program can be paused between two calls, and continued later.
- *
- * <p>The VM has two ways of returning to an earlier state. Normally pagetwin's QEMU plugin saves and restores
- * snapshots. If this QEMU cannot do that, {@link #whyNoSnapshots} gives the reason. The VM then boots again, and
- * repeats the requests that led to the state. That works because the guest is deterministic.
+ * A {@link Vm} in QEMU. Without snapshots, it returns to a state by booting again and repeating the requests, which
+ * works because the guest is deterministic.
  */
 final class QemuVm implements Vm {
-    /** A program that has paused after its first {@code callsDone} calls, and its trace so far. */
     private record Pause(Program program, int callsDone, Trace trace) {
-        /**
-         * Whether a program has the same setup, and starts with the calls that have already run. Also, either both
-         * programs must have racing calls or neither, because the guest is told that only when a program starts.
-         */
+        /** Both programs must have races or neither, because the guest is told that only when a program starts. */
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
                     && next.uses(Arg.RACE) == program.uses(Arg.RACE)
@@ -33,14 +23,7 @@ final class QemuVm implements Vm {
         }
     }
 
-    /**
-     * A state of the guest, as a linked list of the requests that lead to it from the initial state. Each request makes
-     * a new object, so states are compared by identity.
-     *
-     * @param before the state before the last request; null for the initial state
-     * @param request the last request, encoded
-     * @param pause the paused program, or null if there is none
-     */
+    /** The requests that lead to a state, as a linked list. States are compared by identity. */
     private record ReachedState(
             @Nullable ReachedState before,
             byte[] request,
@@ -52,17 +35,14 @@ final class QemuVm implements Vm {
 
     private static final ReachedState INITIAL = new ReachedState(/* before= */ null, new byte[0], /* pause= */ null);
 
-    /** The plugin's snapshot that holds {@link #savedState}, unless that is the initial state. */
     private static final Snapshot SNAPSHOT_OF_SAVED_STATE = Snapshot.POINT;
 
     private final VmConfig config;
-    /** Why this VM must boot again to return to a state; null if snapshots work. */
+    /** Null if snapshots work. */
     private final @Nullable String whyNoSnapshots;
 
     private Guest guest;
-    /** The state that the guest is in. */
     private ReachedState state = INITIAL;
-    /** The state to which {@link #restore} returns. */
     private ReachedState savedState = INITIAL;
 
     QemuVm(VmConfig config, Guest guest, @Nullable String whyNoSnapshots) {
@@ -113,12 +93,10 @@ final class QemuVm implements Vm {
         return whyNoSnapshots == null;
     }
 
-    /** Reaches the saved state without a snapshot: boots again, and repeats the requests that led to it. */
     private void rebootAndReplay() {
         guest.close();
         guest = QemuBoot.bootAndWarmUp(config);
         List<byte[]> requests = new ArrayList<>();
-        // Walk back to the initial state, and collect the requests with the oldest first.
         for (ReachedState past = savedState; past != null && past != INITIAL; past = past.before()) {
             requests.add(0, past.request());
         }
@@ -140,9 +118,6 @@ final class QemuVm implements Vm {
     }
 
     /**
-     * Runs a program, or continues the paused program, and pauses it after its first {@code callCount} calls.
-     *
-     * @param profile whether to record the moments in each call at which a racing call could start
      * @throws IllegalArgumentException if those calls have already run, if the pause would fall inside a race, or if
      *     the program does not continue the paused program
      */
@@ -162,11 +137,7 @@ final class QemuVm implements Vm {
         return trace;
     }
 
-    /**
-     * Whether the first {@code callCount} calls make up whole steps. A <em>step</em> is one call, together with the
-     * following calls that race with it. If the first call races with the next two, the first step ends after 3 calls,
-     * and the program cannot pause after 1 or 2.
-     */
+    /** A step is one call with the calls that race with it. A program cannot pause within one. */
     private static boolean isEndOfStep(Program program, int callCount) {
         int callsInWholeSteps = 0;
         while (callsInWholeSteps < Math.min(callCount, program.calls().size())) {
@@ -176,10 +147,6 @@ final class QemuVm implements Vm {
         return callsInWholeSteps == callCount;
     }
 
-    /**
-     * Returns the trace in which to collect the answers when the program runs. If the run continues a paused program,
-     * the trace starts as a copy of the paused program's trace. Otherwise it starts empty.
-     */
     private Trace traceSoFar(Program program) {
         Pause pause = state.pause();
         if (pause == null) {
@@ -223,7 +190,6 @@ final class QemuVm implements Vm {
         return guest.exchange(RequestEncoder.request(Request.PROCEED), new Trace());
     }
 
-    /** Sends a request that is not allowed while a program is paused. */
     private Trace exchangeBetweenPrograms(byte[] request) {
         if (state.pause() != null) {
             throw new IllegalStateException("a program is paused");
@@ -231,7 +197,7 @@ final class QemuVm implements Vm {
         return recordAndExchange(request, new Trace());
     }
 
-    /** Sends a request and collects the answer. The request is recorded, so that the new state can be rebuilt. */
+    /** Records the request so that the new state can be rebuilt. */
     private Trace recordAndExchange(byte[] request, Trace trace) {
         state = new ReachedState(state, request, /* pause= */ null);
         return guest.exchange(request, trace);

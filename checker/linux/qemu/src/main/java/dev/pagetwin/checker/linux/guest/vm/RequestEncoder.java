@@ -11,27 +11,16 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
-/**
- * Encodes the {@link Request}s that {@link QemuVm} and {@link Guest} send to pagetwin's QEMU plugin.
- *
- * <p>A request is a {@code struct request}, followed by as many {@code struct call}s as its field {@code calls} says.
- * Each of these describes one call of a test program: a system call or a memory access. {@link ProtocolHeader} declares
- * both structs.
- */
+/** Encodes a {@link Request} as a {@code struct request}, followed by its {@code struct call}s. */
 final class RequestEncoder {
-    /** The number of {@code int} fields at the start of {@code struct request}. */
     private static final int REQUEST_INTS = 5;
 
     private static final Arg[] ARGS = Arg.values();
-    /** The size of an encoded call: its type, and a value for every {@link Arg}. */
     private static final int CALL_BYTES = Integer.BYTES * (1 + ARGS.length);
 
     private RequestEncoder() {}
 
-    /**
-     * Encodes the plugin's first input. It has two parts, each preceded by its size in bytes: the bitmap of the
-     * kernel instructions that the patch under test changes, and the settings (such as sysctls) to write at boot.
-     */
+    /** The plugin's first input: the bitmap of changed instructions, and the settings, each after its size in bytes. */
     static byte[] boot(BitSet changedCode, List<Setting> settings) {
         byte[] bits = changedCode.toByteArray();
         int settingsSize = settings.size() * (Protocol.SETTING_PATH_SIZE + Protocol.SETTING_LINE_SIZE);
@@ -44,22 +33,18 @@ final class RequestEncoder {
         return bytes.array();
     }
 
-    /** Encodes a request that has no calls, no path and no argument. */
     static byte[] request(Request type) {
         return request(type, /* argument= */ 0);
     }
 
-    /** Encodes a request that has no calls and no path. */
     static byte[] request(Request type, int argument) {
         return startRequest(type, /* calls= */ 0, /* races= */ false, /* profile= */ false, argument, /* path= */ "")
                 .array();
     }
 
     /**
-     * Encodes the request to run a test program. Its setup, which configures the guest, is sent as call 0.
+     * The setup is sent as call 0. {@code pauseBeforeCall} may be {@link Protocol#NO_CALL}.
      *
-     * @param profile whether the plugin records the timing of each call
-     * @param pauseBeforeCall the number of the call before which the program pauses, or {@link Protocol#NO_CALL}
      * @throws GuestException if the program is too long for the executor, the guest process that runs it
      */
     static byte[] run(Program program, boolean profile, int pauseBeforeCall) {
@@ -76,11 +61,7 @@ final class RequestEncoder {
         return bytes.array();
     }
 
-    /**
-     * Encodes {@link Request#HOOKS}. A hook is an action that the plugin takes when the kernel reaches a given
-     * instruction. The request's argument is the number of the call that the hooks watch. The request is followed by
-     * the number of hooks, and then by two integers for each hook: the {@link Trace#instructionNumber}, and the action.
-     */
+    /** The argument is the watched call. The number of hooks follows, and then each one's instruction and action. */
     static byte[] hooks(Hooks hooks) {
         int watchedCall = hooks.call();
         byte[] request = request(Request.HOOKS, watchedCall);
@@ -91,17 +72,13 @@ final class RequestEncoder {
         return bytes.array();
     }
 
-    /** Encodes the request to read a file of the guest. */
     static byte[] read(String path) {
         return startRequest(
                         Request.READ, /* calls= */ 0, /* races= */ false, /* profile= */ false, /* argument= */ 0, path)
                 .array();
     }
 
-    /**
-     * Encodes the requests that write a file. A large file is split over several requests, and an empty file takes one
-     * request. A path that ends in "/" makes a directory.
-     */
+    /** A large file takes several requests, and an empty one takes one. A final "/" makes a directory. */
     static List<byte[]> write(String path, byte[] content) {
         List<byte[]> requests = new ArrayList<>();
         int sent = 0;
@@ -118,12 +95,7 @@ final class RequestEncoder {
         return requests;
     }
 
-    /**
-     * Encodes a {@code struct request}, in a buffer with room for the calls that the caller appends.
-     *
-     * @param races whether some calls of the test program race with each other
-     * @param argument a number whose meaning depends on the type of request
-     */
+    /** The buffer has room for the calls that the caller appends. */
     private static ByteBuffer startRequest(
             Request type, int calls, boolean races, boolean profile, int argument, String path) {
         return Protocol.buffer(new byte[Integer.BYTES * REQUEST_INTS + Protocol.PATH_SIZE + calls * CALL_BYTES])
@@ -135,7 +107,6 @@ final class RequestEncoder {
                 .put(padded(path, Protocol.PATH_SIZE));
     }
 
-    /** Appends a {@code struct call}: the type, and a value for every {@link Arg}, whether or not this type uses it. */
     private static void putCall(ByteBuffer bytes, Call call) {
         bytes.putInt(call.type().ordinal());
         for (Arg arg : ARGS) {
@@ -143,7 +114,6 @@ final class RequestEncoder {
         }
     }
 
-    /** Returns text as a C string field of {@code size} bytes, filled up with NULs. */
     private static byte[] padded(String text, int size) {
         return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
     }

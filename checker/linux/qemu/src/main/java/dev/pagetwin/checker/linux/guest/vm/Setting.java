@@ -5,22 +5,17 @@ import dev.pagetwin.checker.common.result.Output;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * A value that the user gives with {@code --set PATH=VALUE}. The QEMU guest writes it to a sysfs, sysctl, debugfs or
- * cgroup file at boot, before it creates its swap devices.
- */
+/** A {@code --set PATH=VALUE}, which the guest writes at boot, before it creates its swap devices. */
 public record Setting(String path, String value) {
     /** The punctuation allowed in a setting, which is safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";
 
     private static final Pattern SAFE_CHARACTERS = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
-    /** A path below /sys, /proc/sys or /cgroup/programs, without spaces and without the components "." and "..". */
     private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
     /**
-     * The files that the user may not set, because pagetwin's own program in the guest writes them. The expected
-     * results of the tests depend on those values. Several files can be reached by more than one path, so only the end
-     * of a path is matched.
+     * The executor writes these files, and the tests' expected results depend on them. Only the end of a path is
+     * matched, because some have several paths.
      */
     private static final Pattern RESERVED_PATH = Pattern.compile(".*/("
             + String.join(
@@ -37,11 +32,7 @@ public record Setting(String path, String value) {
                     "make-it-fail")
             + ")");
 
-    /**
-     * Parses the arguments of {@code --set}.
-     *
-     * @throws BadInput if there are too many, or one is malformed or names a file that test programs set themselves
-     */
+    /** @throws BadInput if there are too many, or one is malformed or names a file that test programs set themselves */
     public static List<Setting> parse(List<String> arguments) {
         if (arguments.size() > Protocol.MAX_SETTINGS) {
             throw new BadInput(
@@ -77,7 +68,6 @@ public record Setting(String path, String value) {
         return new BadInput(Output.oneLine("--set " + text + ": " + reason));
     }
 
-    /** The text to write to the file: the value and a newline. */
     public String line() {
         return value + "\n";
     }

@@ -4,7 +4,6 @@ import java.util.List;
 
 /** The names of Linux's signals, which arm64 and x86 number alike. */
 public final class Signals {
-    /** The names of the signals from 1 on, without their prefix. */
     private static final List<String> NAMES =
             List.of(("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM"
                             + " TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS")

@@ -2,15 +2,10 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import java.util.List;
 
-/**
- * The versions of the tools behind a guest, for the report. With other versions a run may take other schedules.
- *
- * @param qemu QEMU's full version, such as {@code 10.0.13}
- */
+/** The versions of the tools behind a guest. With other versions a run may take other schedules. */
 public record ToolVersions(String qemu, String executorCompiler, String pluginCompiler) {
     public static final ToolVersions UNKNOWN = new ToolVersions("unknown", "unknown", "unknown");
 
-    /** Returns one line for each tool. No line has a path. */
     public List<String> lines() {
         return List.of("executor: " + executorCompiler, "plugin: " + pluginCompiler, "QEMU " + qemu);
     }

@@ -18,80 +18,54 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
-/**
- * Decodes and stores what a guest reports in reply to one request, such as running a test program. The reports arrive
- * as messages from pagetwin's QEMU plugin. Some start at the <i>executor</i>, our program in the guest, which makes the
- * test program's system calls and memory accesses (its <i>calls</i>).
- *
- * <p>{@link Trace} is the public, read-only view of these fields. {@link Protocol.Message} describes each message, and
- * {@link ProtocolHeader} declares the payloads as C structs.
- */
+/** Decodes and stores the messages of one request. {@link Trace} is its read-only view. */
 final class TraceContents {
-    /** Matches a character that is not printable ASCII. A broken kernel can send any bytes. */
+    /** A broken kernel can send any bytes. */
     private static final String UNPRINTABLE = "[^ -~]";
 
-    /** A character that is not printable ASCII, a newline or a tab. */
     private static final String UNPRINTABLE_IN_LOG = "[^\n\t -~]";
 
-    // Reports about single calls. The key is the number of the call.
+    // Reports about single calls, by call number.
 
-    /** What the call has read from each page, or the fault that it took there. */
     private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
 
-    /** The result of each call that has returned. */
     final Map<Integer, Completion> completions = new HashMap<>();
 
-    /** The PTEs of the pages under test, after the call. */
     final Map<Integer, long[]> pageTables = new HashMap<>();
 
-    /** The moments during the call at which a racing call could start. */
     final Map<Integer, List<Point>> preemptionPoints = new HashMap<>();
 
-    /** The number of instructions from the start of the call to its first interrupt. */
     final Map<Integer, Integer> firstInterrupts = new HashMap<>();
 
-    /** The call's accesses to kernel memory. */
     final Map<Integer, Footprint> footprints = new HashMap<>();
 
-    /** One {@code struct page_state} for each page that the call has inspected. */
     final Map<Integer, long[]> pageStates = new HashMap<>();
 
-    /** The numbers of instructions, TLB invalidations and page faults. */
     final Map<Integer, Cost> costs = new HashMap<>();
 
-    /** The contents of the files that were read, or a program's output. */
     final Map<Integer, StringBuilder> texts = new TreeMap<>();
 
-    /** The kernel's frames, swap slots and mappings after the call. */
     final SortedMap<Integer, GuestState> states = new TreeMap<>();
 
     // Reports about the whole request.
 
-    /** The kernel instructions that ran. */
     final CoverageLog coverage = new CoverageLog();
 
-    /** The kernel's operations on page tables and TLBs. */
     final MmuTrace mmu = new MmuTrace();
 
-    /** The key is the index of a setting, such as a sysctl, that the executor has written at boot. */
     final SortedMap<Integer, Long> errnoByRefusedSetting = new TreeMap<>();
 
-    /** The records of the kernel log. */
     final SortedMap<Long, Hooks.Logged> logBySequenceNumber = new TreeMap<>();
 
-    /** The kernel stacks of calls at the moments when a racing call began. */
     final List<Hooks.InterruptedStack> interruptedStacks = new ArrayList<>();
 
-    /** The failures of the executor's own work. */
     final Set<ExecutorError> errors = new LinkedHashSet<>();
 
-    /** The number of instructions that the guest has run. */
     long instructions;
 
-    /** How often the plugin skipped one of the {@link #states}, because the kernel was busy or the state too large. */
+    /** The plugin skips a state if the kernel is busy or the state too large. */
     int skippedStates;
 
-    /** Whether the plugin has installed its fast paths, which speed up QEMU. */
     boolean hasFastPaths;
 
     // How the request has ended.
@@ -99,10 +73,6 @@ final class TraceContents {
     long[] stalledStack = {};
     long waitStatus;
 
-    /**
-     * Prepares to continue a program that has paused between two calls: copies the results from before the pause. The
-     * fields that are not copied start empty.
-     */
     void continueFrom(TraceContents beforePause) {
         completions.putAll(beforePause.completions);
         pageTables.putAll(beforePause.pageTables);
@@ -117,7 +87,6 @@ final class TraceContents {
         instructions = beforePause.instructions;
     }
 
-    /** Decodes one message of the plugin, and stores its contents. */
     void add(Protocol.Message type, int call, ByteBuffer payload) {
         switch (type) {
             case ACCESS -> addAccess(call, payload);
@@ -151,37 +120,30 @@ final class TraceContents {
                 stalledStack = longs(payload);
                 end = End.STALLED;
             }
-            // These messages never get here. The class Guest handles some of them, and the others go only from the
-            // executor to the plugin.
+            // Guest handles some of these, and the others go only from the executor to the plugin.
             case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
                 throw new IllegalArgumentException(type.name());
         }
     }
 
-    /**
-     * Decodes what a call has read from one page: a byte for the kind of fault, and then the data and tags. The access
-     * is kept until the call returns, and then becomes part of its {@link Completion}.
-     */
+    /** The payload has a byte for the kind of fault, and then the data and tags. */
     private void addAccess(int call, ByteBuffer payload) {
         Observation.Fault fault = Observation.Fault.values()[payload.get()];
         Content content = Content.of(payload.array(), payload.position());
         accesses.computeIfAbsent(call, _ -> new ArrayList<>()).add(new Observation.Access(fault, content));
     }
 
-    /** Decodes a {@code struct result}. */
     private void addCompletion(int call, ByteBuffer payload) {
         Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
         long startTime = payload.getLong();
         long endTime = payload.getLong();
         boolean failureInjected = payload.getShort() != 0;
-        // A detour is a deviation from making one plain system call, such as a retry. It can hide an error that the
-        // kernel has returned. The executor sends that hidden errno as a positive number.
+        // The executor sends the hidden errno as a positive number.
         int hiddenError = -payload.getShort();
         Set<Detour> detours = Detour.inMask(payload.getInt());
         completions.put(call, new Completion(seen, startTime, endTime, failureInjected, detours, hiddenError));
     }
 
-    /** Decodes a {@code struct point}. */
     private void addPreemptionPoint(int call, ByteBuffer payload) {
         List<Point> points = preemptionPoints.computeIfAbsent(call, _ -> new ArrayList<>());
         int instructionsSinceCallStart = payload.getInt();
@@ -216,7 +178,6 @@ final class TraceContents {
         }
     }
 
-    /** Decodes the failure of an operation that the executor needed for its own work, such as a mount. */
     private void addError(ByteBuffer payload) {
         long result = payload.getLong();
         String operation = StandardCharsets.ISO_8859_1.decode(payload).toString();

@@ -4,12 +4,7 @@ import dev.pagetwin.checker.linux.common.host.Sandbox;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * The programs that run a guest on this machine.
- *
- * @param sandbox the sandbox in which QEMU runs; the plugin and the guest's files are added to it
- * @param options further arguments of QEMU, which the guest cannot notice
- */
+/** The programs that run a guest on this machine. The guest cannot notice QEMU's further {@code options}. */
 public record VmHost(
         Sandbox sandbox, Path qemu, QemuVersion qemuVersion, Path plugin, List<String> options, ToolVersions versions) {
     /** The oldest QEMU, from PATH, for commands that are only printed. */

@@ -16,37 +16,23 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Avoids boots by reusing the VMs of one kernel. Each VM is booted for a <i>setup</i>, which holds the settings of a
- * test program, such as the number of CPUs. A released VM is reset to the state right after its boot, and is handed to
- * the next caller that asks for the same setup. A VM without snapshots is closed instead. VMs can also be booted in the
- * background before they are needed.
- */
+/** Avoids boots by reusing VMs for the same setup, and by booting them in the background. */
 public final class VmPool implements Vm.Image, AutoCloseable {
-    /** The setup with default values, for which VMs are booted in the background. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
-    /** The kernel, which does the real boots. */
     private final Vm.Image image;
 
-    /** The VMs that nobody uses, by the setup that they were booted for. */
     private final Map<Call, Deque<Vm>> idleVmsBySetup = new HashMap<>();
 
-    /** The boots that {@link #bootAhead} has queued, and whose VMs nobody has taken yet. */
+    /** The boots whose VMs nobody has taken yet. */
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
 
-    /**
-     * The cache of {@link #cachedPerKernel(Class, Supplier)}: values that depend only on the kernel, one for each type.
-     */
     private final Map<Class<?>, Record> perKernelCache = new ConcurrentHashMap<>();
 
-    /** The text of /proc/kallsyms; null until it is first needed. */
     private @Nullable String symbols;
 
-    /** A separate pool for VMs that record each call's accesses to kernel memory; null until it is first needed. */
     private @Nullable VmPool footprintPool;
 
-    /** A separate pool for VMs that report the kernel's state after each call; null until it is first needed. */
     private @Nullable VmPool stateReadingPool;
 
     private volatile boolean closed;
@@ -67,10 +53,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         return vm == null ? image.boot(setup) : vm;
     }
 
-    /**
-     * Lets a helper thread boot a VM with the default setup. If {@link #boot} needs the VM before the helper has begun,
-     * the caller of {@code boot} does the work in its own thread.
-     */
+    /** If {@link #boot} needs the VM before the helper has begun, its caller boots it in its own thread. */
     public void bootAhead(Executor helpers) {
         FutureTask<Vm> booting = new FutureTask<>(() -> {
             if (closed) {
@@ -82,10 +65,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         helpers.execute(booting);
     }
 
-    /**
-     * Finishes one of the {@link #backgroundBoots}, and returns its VM, or null if the boot has failed. The exception
-     * is dropped: after a null, {@link #boot} boots another VM, and any exception from that boot reaches its caller.
-     */
+    /** Null if the boot has failed. {@link #boot} then boots another VM, whose exception reaches its caller. */
     private static @Nullable Vm finishBoot(FutureTask<Vm> booting) {
         try {
             // Boots in this thread, unless a helper thread has already begun.
@@ -102,7 +82,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private synchronized @Nullable Vm takeIdle(Call setup) {
         Deque<Vm> vms = idleVmsBySetup.computeIfAbsent(setup, _ -> new ArrayDeque<>());
         Vm vm = vms.poll();
-        // Skip dead VMs. The host's OOM killer may have killed an idle QEMU.
+        // The host's OOM killer may have killed an idle QEMU.
         while (vm != null && vm.hasEnded()) {
             vm.close();
             vm = vms.poll();
@@ -119,7 +99,6 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         }
     }
 
-    /** Resets a VM if it is worth keeping. Returns whether it is now ready for the next caller. */
     private static boolean resetForReuse(Vm vm) {
         try {
             // Without snapshots a reset is a new boot, so keeping the VM would save nothing.
@@ -138,7 +117,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         idleVmsBySetup.computeIfAbsent(setup, _ -> new ArrayDeque<>()).push(vm);
     }
 
-    /** Returns the kernel's symbols. They are read only once, since that costs as much as a boot. */
+    /** Read only once, since that costs as much as a boot. */
     @Override
     public synchronized String symbols(Vm vm) {
         if (symbols == null) {

@@ -14,11 +14,10 @@ import java.util.List;
 public final class ComparableObservations {
     private ComparableObservations() {}
 
-    /** Returns the observations of a program's first calls. The list ends before the first call without a result. */
+    /** The list ends before the first call without a result. */
     public static List<Observation> of(List<Call> firstCalls, Trace trace) {
         List<Observation> observations = new ArrayList<>();
         for (Call call : firstCalls) {
-            // A trace numbers the calls from 1.
             Trace.Completion completion = trace.completion(observations.size() + 1);
             if (completion == null) {
                 break;
@@ -32,16 +31,12 @@ public final class ComparableObservations {
         return observations;
     }
 
-    /**
-     * Keeps only the data and tags that a call has read. Our program in the guest reuses its buffer, so the rest is
-     * left over from earlier calls.
-     */
+    /** The executor reuses its buffer, so the rest is left over from earlier calls. */
     private static Observation.Access onlyWhatWasRead(Call call, Observation.Access access) {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {
-                // A call reads either the one 16-byte granule that it names, or the whole page. In the second case
-                // Arg.GRANULE is 0. Copy the granules that were read into the otherwise empty content.
+                // A call reads the granule that it names, or else the whole page, and then Arg.GRANULE is 0.
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,

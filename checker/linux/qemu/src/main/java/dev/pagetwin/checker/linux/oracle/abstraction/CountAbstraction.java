@@ -12,21 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Translates the counts that a real kernel keeps into an {@link Accounting} of the specification. The invariants then
- * compare these counts with the {@link Machine} that {@link StateAbstraction} has made of the same kernel. For example,
- * a frame's map count must equal the number of PTEs that map the frame.
- *
- * <p>In both translations, the n-th frame or slot that the guest has reported gets the number n. If the guest has no
- * frames or no slots, the machine has a placeholder, whose counts are 0.
+ * Translates a kernel's counts into an {@link Accounting}, with frames and slots numbered as by
+ * {@link StateAbstraction}.
  */
 public final class CountAbstraction {
     private CountAbstraction() {}
 
     /**
-     * Returns the kernel's own reference counts, map counts and swap counts, for the invariants to compare with the
-     * machine.
-     *
-     * <p>A reference count may rightly be higher than the machine expects, because LRU batches, pipes and buffers hold
+     * A reference count may rightly be higher than the machine expects, because LRU batches, pipes and buffers hold
      * references that the plugin cannot see. So each reference count is capped at the expected value, and only a count
      * that is too low can fail.
      */
@@ -52,7 +45,6 @@ public final class CountAbstraction {
                 /* leakedTags= */ freeSlotsWithTags(slots));
     }
 
-    /** The names of the free slots that still have saved tags, which is leaked tag storage. */
     private static List<String> freeSlotsWithTags(List<GuestState.Slot> slots) {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < slots.size(); i++) {

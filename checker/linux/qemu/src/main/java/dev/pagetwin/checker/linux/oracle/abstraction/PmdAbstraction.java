@@ -12,20 +12,13 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 
-/**
- * Translates one PMD mapping of a real kernel into a tiny state of the specification, on which the invariant that a PMD
- * maps a single folio can be checked. The mapping is scaled down to two pages: its first and its last.
- */
+/** Scales a PMD mapping down to its first and last page, to check that it maps a single folio. */
 public final class PmdAbstraction {
     private static final MmId MM = MmId.of(0);
     private static final int PAGES = 2;
 
     private PmdAbstraction() {}
 
-    /**
-     * Returns a machine that has only this mapping. Its two pages are one folio of order 1 if the guest has them in one
-     * folio, and otherwise two folios of order 0.
-     */
     public static Machine machine(Mapping mapping) {
         int folios = mapping.blockFolios(); // 1 or 2
         int folioOrder = PAGES - folios; // one folio of order 1, or two folios of order 0
@@ -46,7 +39,6 @@ public final class PmdAbstraction {
             Pte pte = new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false);
             machine = machine.withPte(MM, Va.of(i), pte);
         }
-        // A Leaf marks the two PTEs as one PMD mapping.
         return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(/* order= */ 1)));
     }
 }

@@ -29,30 +29,18 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Translates the state of a real kernel into a state of the specification, so that the specification's invariants can
- * be checked on it. The input is a {@link GuestState}: the frames, swap slots and mappings that our QEMU plugin has
- * read from the kernel. The output is a {@link Machine}.
- *
- * <p>The n-th frame, slot or mapping of the guest becomes PFN, slot or virtual address n. The translation keeps only
- * what the invariants need:
- *
- * <ul>
- *   <li>Each frame is a folio of its own, and has no data.
- *   <li>All mappings are in one address space.
- *   <li>All file pages are in one file. Frame n is at offset n, and the swapped-out shmem pages follow the frames.
- * </ul>
- *
- * <p>The kernel's reference counts, map counts and swap counts are translated by {@link CountAbstraction}.
+ * Translates a {@link GuestState} into a {@link Machine}, with only what the invariants need. The n-th frame, slot or
+ * mapping becomes PFN, slot or address n. Each frame is a folio of its own without data, and there is one address
+ * space. In the one file, frame n is at offset n, and swapped-out shmem pages follow the frames.
  */
 public final class StateAbstraction {
     private static final MmId MM = MmId.of(0);
 
-    /** The page size for decoding a PTE. The bits that matter here are the same for every page size. */
+    /** The bits that matter here are the same for every page size. */
     private static final int ANY_PAGE_SIZE = 4096;
 
     private final GuestState guest;
 
-    /** The translation so far. A machine is immutable, so each addition replaces it. */
     private Machine machine;
 
     private StateAbstraction(GuestState guest, Machine machine) {
@@ -60,7 +48,6 @@ public final class StateAbstraction {
         this.machine = machine;
     }
 
-    /** Returns the machine for a state of the kernel. */
     public static Machine machine(GuestState guest) {
         StateAbstraction builder = new StateAbstraction(guest, Machine.boot(sizeFor(guest)));
         for (int i = 0; i < guest.frames().size(); i++) {
@@ -75,7 +62,7 @@ public final class StateAbstraction {
         return builder.machine;
     }
 
-    /** Returns the size of the machine. A machine needs at least one frame and one slot, even if the guest has none. */
+    /** A machine needs at least one frame and one slot, even if the guest has none. */
     private static Bounds sizeFor(GuestState guest) {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
@@ -99,14 +86,9 @@ public final class StateAbstraction {
                 /* regions= */ List.of());
     }
 
-    /**
-     * Adds the page of a frame. If the frame is in use by a process or a file, also adds its folio. A file page is then
-     * entered in the file, and a pinned anonymous page gets a pin.
-     */
     private void addFrame(Pfn id, Frame frame) {
         Page page = new Page(/* data= */ 0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE));
         machine = machine.withPage(id, page);
-        // An OWNERLESS frame is allocated, but is neither anonymous nor in a file.
         if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
             return;
         }
@@ -139,11 +121,7 @@ public final class StateAbstraction {
         }
     }
 
-    /**
-     * Returns the state of a slot. The kernel marks a slot as "cached" in two cases: a page in the swap cache has the
-     * slot, or the slot is unused and waits in a per-CPU slot cache. The plugin sees only the mark. So we look for a
-     * frame that has the slot. If there is none, we assume the second case.
-     */
+    /** A "cached" slot is in the swap cache, or waits in a per-CPU slot cache. Without a frame, assume the latter. */
     private SlotState slotState(SlotId id, Use use) {
         if (use == Use.FREE) {
             return SlotState.FREE;
@@ -170,12 +148,10 @@ public final class StateAbstraction {
         return new Pte.Present(page, prot, bits != null && bits.tagged(), /* dirty= */ false);
     }
 
-    /** Returns the machine's number for the frame with a PFN of the real kernel. */
     private Pfn pfnOf(long kernelPfn) {
         return Pfn.of(indexOfFirst(guest.frames(), frame -> frame.pfn() == kernelPfn));
     }
 
-    /** Returns the machine's number for the slot with a swap entry of the real kernel. */
     private SlotId slotIdOf(long entry) {
         return SlotId.of(indexOfFirst(guest.slots(), slot -> slot.entry() == entry));
     }

@@ -9,20 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Reads the structures and enumerations from a kernel's BPF Type Format data, {@code /sys/kernel/btf/vmlinux}. The
- * kernel's {@code Documentation/bpf/btf.rst} defines the format.
- *
- * <p>The data has a header, a list of types and a table of names. The list is made of these records of 32-bit words:
- *
- * <ul>
- *   <li>a type: name, info (its kind and its number of items), size. Its items, such as members, follow it directly;
- *   <li>a member of a structure or union: name, type id, offset in bits;
- *   <li>an enumerator: name, value.
- * </ul>
- *
- * <p>Each name is an offset into the table of names.
- */
+/** Reads structures and enumerations from a kernel's BTF, as {@code Documentation/bpf/btf.rst} defines it. */
 final class Btf {
     private static final short MAGIC = (short) 0xeb9f;
 
@@ -34,7 +21,7 @@ final class Btf {
 
     private static final int MIN_HEADER_BYTES = 24;
 
-    // The positions of the second and third word of a type, a member or an enumerator. The first word is its name.
+    // Byte offsets in a type, a member or an enumerator, whose first word is its name.
     private static final int TYPE_INFO_FIELD = 4;
     private static final int TYPE_SIZE_FIELD = 8;
     private static final int MEMBER_TYPE_FIELD = 4;
@@ -58,17 +45,11 @@ final class Btf {
     /** The second word of a type has its kind in bits 24 to 28, and its number of items in the low 16 bits. */
     private static final int KIND_SHIFT = 24, KIND_MASK = 0x1f, COUNT_MASK = 0xffff;
 
-    /** The bits of a member's third word that hold its offset. The higher bits hold the width of a bit field. */
+    /** The higher bits of a member's third word hold the width of a bit field. */
     private static final int BIT_OFFSET_MASK = 0xffffff;
 
-    /**
-     * One type.
-     *
-     * @param size the size of a structure or union, in bytes
-     * @param itemsStart where its {@code count} members or enumerators start in the data
-     */
+    /** {@code size} is in bytes. The {@code count} members or enumerators start at {@code itemsStart}. */
     private record Type(int kind, int size, int count, int itemsStart) {
-        /** The position after this type's items, where the next type starts. */
         int end() {
             return itemsStart
                     + switch (kind) {
@@ -86,7 +67,7 @@ final class Btf {
     private final ByteBuffer data;
     private final int namesStart;
 
-    /** All types. Type ids start at 1, so the type with id n is at index n - 1. */
+    /** Type ids start at 1, so the type with id n is at index n - 1. */
     private final List<Type> types = new ArrayList<>();
 
     private final Map<String, Type> structs = new HashMap<>();
@@ -115,7 +96,6 @@ final class Btf {
         return btf;
     }
 
-    /** Parses and records the type that starts at a position. */
     private Type addType(int at) {
         int info = data.getInt(at + TYPE_INFO_FIELD);
         int kind = (info >> KIND_SHIFT) & KIND_MASK;
@@ -133,7 +113,6 @@ final class Btf {
         return type;
     }
 
-    /** The name of the type, member or enumerator whose record starts at this position. */
     private String name(int recordStart) {
         StringBuilder name = new StringBuilder();
         for (int at = namesStart + data.getInt(recordStart); data.get(at) != 0; at++) {
@@ -142,20 +121,19 @@ final class Btf {
         return name.toString();
     }
 
-    /** The value of an enumerator, or null if there is none. */
     @Nullable
     Long enumerator(String name) {
         return enumerators.get(name);
     }
 
-    /** The size of a structure in bytes, or null if there is none. */
+    /** In bytes, or null if there is no such structure. */
     @Nullable
     Long sizeOf(String struct) {
         Type type = structs.get(struct);
         return type == null ? null : Long.valueOf(type.size());
     }
 
-    /** The offset of a member in bytes, also within anonymous structures and unions, or null if there is none. */
+    /** In bytes, also within anonymous structures and unions. Null if there is no such member. */
     @Nullable
     Long offsetOf(String struct, String member) {
         Type type = structs.get(struct);

@@ -21,26 +21,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Makes one call on Linux and on the model, and compares their pages, for a {@link Conformance} search:
- *
- * <ol>
- *   <li>The model makes the call, and returns every state in which it may end. There can be several, since the
- *       model leaves policy open, such as which pages reclaim takes.
- *   <li>Linux makes the same call.
- *   <li>The model's end states whose pages agree with Linux's become the next {@link AgreedState}. So the model must
- *       explain the whole sequence of calls, and not only each change by itself.
- *   <li>If no end state agrees, that is a {@link Mismatch}.
- * </ol>
+ * Makes one call on Linux and on the model. The model leaves policy open, so it may end in several states. Only those
+ * that agree with Linux go on, so it must explain the whole sequence of calls.
  */
 final class CallComparer {
-    /** Makes calls on the real kernel, and returns the states of its pages. */
     private final PageSource linux;
 
     private final Progress progress;
 
     private final ConformanceResults results;
 
-    /** The number of calls that were compared so far. */
     private int comparedCalls;
 
     CallComparer(PageSource linux, Progress progress, ConformanceResults results) {
@@ -54,9 +44,8 @@ final class CallComparer {
     }
 
     /**
-     * Makes a call on Linux and on the model, and returns the state after it. Returns null if the search cannot go on
-     * after this call: the call is undefined in this state, the model lacks it, Linux fails, or the two sides differ in
-     * more than the contiguous bit and the dirty bits.
+     * Returns null if the search cannot go on: the call is undefined, the model lacks it, Linux fails, or the two
+     * differ in more than the contiguous and dirty bits.
      */
     @Nullable
     AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
@@ -81,15 +70,9 @@ final class CallComparer {
         return comparePages(model, before, new FinishedCall(call, program, vmasAfter, linuxPages, ends));
     }
 
-    /**
-     * A call that Linux and the model have both made.
-     *
-     * @param program the earlier calls, and then this one
-     */
     private record FinishedCall(
             Call call, Program program, Memory vmasAfter, List<PageSummary> linuxPages, CallEnds modelEnds) {}
 
-    /** Looks for Linux's pages among the model's end states, and records a mismatch if they are not there. */
     private @Nullable AgreedState comparePages(WorkloadModel model, AgreedState before, FinishedCall finished) {
         Program program = finished.program();
         List<PageSummary> linuxPages = finished.linuxPages();
@@ -111,10 +94,7 @@ final class CallComparer {
                 program.calls(), finished.vmasAfter(), linuxPages, agreeing, before.ignoredFlags(), limitsMet);
     }
 
-    /**
-     * Compares the pages again, without the contiguous bit or dirty bits in which they have differed. If they agree
-     * now, the search can go on, and ignores those flags from here on. If they still differ, returns null.
-     */
+    /** Compares again without the contiguous or dirty bits that differed, and ignores them from here on. */
     private static @Nullable AgreedState agreeDespite(
             PageMismatch mismatch, WorkloadModel model, AgreedState before, FinishedCall finished) {
         Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
@@ -130,7 +110,6 @@ final class CallComparer {
                 finished.program().calls(), finished.vmasAfter(), linuxPages, agreeing, ignoredFlags, limitsMet);
     }
 
-    /** The known shortcomings of the model that this call or an earlier one has run into. */
     private static Set<PlanLimit> shortcomingsMetSoFar(AgreedState before, CallEnds ends) {
         Set<PlanLimit> limitsMet = EnumSet.noneOf(PlanLimit.class);
         limitsMet.addAll(before.limitsMet());
@@ -138,10 +117,7 @@ final class CallComparer {
         return limitsMet;
     }
 
-    /**
-     * Records which arrows of the model's state diagrams Linux has taken during a call; see {@link SureArrows}. The
-     * evidence is a change in Linux's pages, so nothing is recorded if at most their dirty bits have changed.
-     */
+    /** The evidence is a change in Linux's pages, so nothing is recorded if at most their dirty bits have changed. */
     private void recordArrowsTaken(AgreedState before, FinishedCall finished, Set<State> agreeing) {
         if (differsBeyondDirtyBits(finished.linuxPages(), before.pages())) {
             SureArrows taken = finished.modelEnds().arrowsSureForAll(agreeing);
@@ -149,10 +125,7 @@ final class CallComparer {
         }
     }
 
-    /**
-     * Returns Linux's pages after a program. If the run itself fails, as by a crash or lost data, records a mismatch
-     * and returns null.
-     */
+    /** If the run itself fails, records a mismatch and returns null. */
     private @Nullable List<PageSummary> runOnLinux(KernelWorkload workload, Program program, Set<Flag> ignoredFlags) {
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
@@ -168,7 +141,6 @@ final class CallComparer {
         return !comparable(first, AgreedState.DIRTY_BITS).equals(comparable(second, AgreedState.DIRTY_BITS));
     }
 
-    /** Groups states of the model by their pages, without the ignored flags. */
     private static Map<List<PageSummary>, Set<State>> groupByPages(
             WorkloadModel model, Set<State> states, Set<Flag> ignored) {
         Map<List<PageSummary>, Set<State>> byPages = new LinkedHashMap<>();
@@ -179,10 +151,7 @@ final class CallComparer {
         return byPages;
     }
 
-    /**
-     * Returns pages in the form in which they are compared. That form lacks the ignored flags. It also lacks
-     * {@code PG_dirty} of an anonymous folio outside the swap cache, since reclaim writes such a folio in any case.
-     */
+    /** Drops {@code PG_dirty} of an anonymous folio outside the swap cache too, since reclaim writes it in any case. */
     private static List<PageSummary> comparable(List<PageSummary> pages, Set<Flag> ignored) {
         List<PageSummary> comparable = new ArrayList<>();
         for (PageSummary page : pages) {

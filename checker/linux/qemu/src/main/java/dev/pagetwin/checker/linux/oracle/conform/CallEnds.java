@@ -17,17 +17,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Finds all states in which the model may end a system call. {@link CallComparer} then checks that Linux has ended in
- * one of them.
- *
- * <p>A call becomes a {@link Plan}, a sequence of the specification's operations. A plan branches where the kernel's
- * policy has a choice, such as which pages reclaim takes. This class follows every path through the plan.
- *
- * <p>For each end state, it also finds the {@link SureArrows}: what happens to the pages on every path to that state.
- */
+/** Follows every path through a call's {@link Plan}, and finds each end state with its {@link SureArrows}. */
 final class CallEnds {
-    /** A point within a call: a state, and the rest of the plan. */
     private record Point(State state, Plan rest) {}
 
     private final WorkloadModel model;
@@ -42,7 +33,6 @@ final class CallEnds {
         this.model = model;
     }
 
-    /** Makes a call in each of these states, and returns all ways in which it may end. */
     static CallEnds of(WorkloadModel model, Set<State> states, Call call) {
         CallEnds ends = new CallEnds(model);
         Plan plan = model.planOf(call);
@@ -52,22 +42,19 @@ final class CallEnds {
         return ends;
     }
 
-    /** The states in which the call may end. */
     Set<State> states() {
         return arrowsByEndState.keySet();
     }
 
-    /** The features that some path needed, but that the model lacks. Those paths have no end state. */
+    /** A path that needs a feature that the model lacks has no end state. */
     Set<String> missingFeatures() {
         return missingFeatures;
     }
 
-    /** The known shortcomings of the model that any path has run into. */
     Set<PlanLimit> limitsMet() {
         return limitsMet;
     }
 
-    /** The arrows that the call has taken, whichever of these end states it has ended in. */
     SureArrows arrowsSureForAll(Set<State> states) {
         return states.stream()
                 .map(state -> arrowsByEndState.getOrDefault(state, SureArrows.NONE))
@@ -75,7 +62,6 @@ final class CallEnds {
                 .orElse(SureArrows.NONE);
     }
 
-    /** Follows every path from a point to the end of the call, depth first. */
     private void followAllPaths(Point point, SureArrows onThisPath) {
         // With Linux's usual policy a plan hardly branches, so remembering points would cost more than it saves.
         if (!model.workload().allowsEveryPolicy()) {
@@ -91,7 +77,6 @@ final class CallEnds {
         }
     }
 
-    /** Tries each possible next move of the plan. A move either applies an operation, or ends its path. */
     private void followMoves(Point point, SureArrows arrows) {
         for (PlanMove move : model.nextMoves(point.state(), point.rest())) {
             recordLimits(move);
@@ -119,12 +104,11 @@ final class CallEnds {
 
     private void endPath(State state, PlanMove move, SureArrows arrows) {
         if (move.isUnsupported()) {
-            // The plan leaves remarks on a move. The last remark says what the model lacks.
+            // The last remark says what the model lacks.
             missingFeatures.add(move.remarks().getLast().value());
             return;
         }
-        // A call that waits for a lock, or has left work half done, is stuck. Its state is no end state, since it could
-        // be mistaken for that of a call without effect.
+        // A call that waits for a lock, or has left work half done, could be mistaken for one without effect.
         boolean isStuck =
                 move.isWaiting() || !Finishing.unfinished(state.machine()).isEmpty();
         if (!isStuck) {

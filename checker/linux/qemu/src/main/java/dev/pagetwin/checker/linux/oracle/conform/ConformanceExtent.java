@@ -8,13 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Writes the first part of a {@link ConformanceReport}: how much of Linux was compared with the model, and what had to
- * be left out.
- *
- * <p>Each row of the first table is a workload, which begins with a fixed list of calls, its <i>start</i>. A litmus
- * test (a short test program with several cases) also gets one row, but can have many starts. These starts can end
- * in many different states, and the search <i>follows</i> only the first few of them. To follow a state is to try every
- * possible call in it. The printed text calls that {@code any}, after the keyword of litmus tests.
+ * The first part of a {@link ConformanceReport}: how much was compared, and what was left out. To follow a state is to
+ * try every possible call in it, which the text calls {@code any}.
  */
 final class ConformanceExtent {
     private final ConformanceResults results;
@@ -23,7 +18,7 @@ final class ConformanceExtent {
         this.results = results;
     }
 
-    /** Returns the paragraphs, each as its lines, in a list to which the caller may add. */
+    /** The caller may add to the list. */
     List<List<String>> paragraphs(Colours colours) {
         List<List<String>> paragraphs = new ArrayList<>();
         paragraphs.add(workloadTable().lines(colours));
@@ -45,12 +40,7 @@ final class ConformanceExtent {
         return paragraphs;
     }
 
-    /**
-     * The size of the search for each workload. A search is <i>exhausted</i> if its last calls have led to no new
-     * state.
-     */
     private Table workloadTable() {
-        // A ">" aligns a column to the right.
         Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
         for (ConformanceResults.SearchSize size : results.sizeByWorkload.values()) {
             long endStates = results.countEndStates(size.workload());
@@ -61,7 +51,6 @@ final class ConformanceExtent {
         return table;
     }
 
-    /** How many distinct states of a single page, and changes between them, were seen on Linux and in the model. */
     private Table comparisonTable() {
         Table table = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
         addCounts(table, "states", results.inLinux.states(), results.inModel.states());
@@ -69,7 +58,6 @@ final class ConformanceExtent {
         return table;
     }
 
-    /** Adds a row with the size of each set, and the number of its elements that the other set lacks. */
     private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
         long inBoth = linux.stream().filter(model::contains).count();
         table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);

@@ -17,20 +17,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The report of a {@link Conformance} search: how much was compared, and where Linux and the model differ.
- *
- * <p>A <i>mismatch</i> is a call after which Linux and the model differ. Similar mismatches share a
- * {@linkplain Mismatch#title title}. For example, {@code load on swap-entry no-folio: +writable -read-only} says that a
- * load from a swapped-out page has left the PTE writable on Linux, but read-only in the model.
- *
- * <p>A <i>limit</i> ({@link ModelLimit}) is a known shortcoming of the model, and lists the titles that it explains.
- * Two kinds of title need attention: {@link #unexplainedTitles}, which no limit explains, and {@link #staleTitles},
- * which a limit lists although Linux no longer shows them.
- *
- * @param titlesByLimit the titles that each limit explains
+ * The report of a {@link Conformance} search. Similar mismatches share a title, and a {@link ModelLimit} lists the
+ * titles that it explains. A title needs attention if no limit explains it, or if Linux no longer shows it.
  */
 public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List<String>> titlesByLimit) {
-    /** The report for a kernel of some release, with the limits that apply to that release. */
     public static ConformanceReport of(Conformance search, LinuxRelease release) {
         Map<ModelLimit, List<String>> titlesByLimit = new LinkedHashMap<>();
         ModelLimit.ALL.forEach(limit -> titlesByLimit.put(limit, limit.titlesOn(release)));
@@ -38,10 +28,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return new ConformanceReport(search.results(), titlesByLimit);
     }
 
-    /**
-     * Returns a copy in which each limit lists only the titles that were seen, so that no title is stale. Use it if
-     * only some workloads (sets of calls to compare) have run: a workload that was left out might have shown the title.
-     */
+    /** No title is stale in this copy, because a workload that was left out might have shown it. */
     public ConformanceReport forPartialRun() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
         seen.replaceAll((_, titles) -> titles.stream().filter(this::wasSeen).toList());
@@ -49,7 +36,6 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return new ConformanceReport(results, seen);
     }
 
-    /** The titles of the mismatches that no limit explains. */
     public List<String> unexplainedTitles() {
         return results.mismatches.keySet().stream()
                 .filter(title -> !unexplainedMismatches(title).isEmpty())
@@ -62,7 +48,6 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
                 .toList();
     }
 
-    /** A mismatch is explained if a limit lists its title, and the model has noticed that limit where it could. */
     private boolean isExplained(String title, Mismatch mismatch) {
         for (Map.Entry<ModelLimit, List<String>> entry : titlesByLimit.entrySet()) {
             if (entry.getValue().contains(title) && !wentUnnoticed(entry.getKey(), mismatch)) {
@@ -73,16 +58,14 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /**
-     * Whether the model should have noticed a limit during the calls of a mismatch, and did not. A user would then
-     * trust the model's wrong result. The model notices a limit by recording its name. It need not notice a limit
-     * without a name, since tests that would run into such a limit are skipped.
+     * If the model has not noticed a limit, a user would trust its wrong result. A limit without a name need not be
+     * noticed, since tests that would run into it are skipped.
      */
     private static boolean wentUnnoticed(ModelLimit limit, Mismatch mismatch) {
         PlanLimit name = limit.name();
         return name != null && !mismatch.limitsMet().contains(name);
     }
 
-    /** The titles that a limit lists, and that Linux did not show. */
     public List<String> staleTitles() {
         return titlesByLimit.values().stream()
                 .flatMap(List::stream)
@@ -90,19 +73,16 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
                 .toList();
     }
 
-    /** The number of calls that were compared. */
     public int comparedCalls() {
         return results.sizeByWorkload.values().stream()
                 .mapToInt(ConformanceResults.SearchSize::calls)
                 .sum();
     }
 
-    /** The number of calls after which Linux and the model have differed. */
     public int differingCalls() {
         return results.mismatches.values().stream().mapToInt(List::size).sum();
     }
 
-    /** A line for each page state that was seen, which says whether Linux, the model or both have shown it. */
     public List<String> stateLines() {
         Map<String, String> labelByState = new TreeMap<>();
         results.inModel.states().forEach(state -> labelByState.put(state.toString(), "model  "));
@@ -115,7 +95,6 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return lines;
     }
 
-    /** The text of the report: how much was compared, the limits, and the unexplained mismatches. */
     public List<String> lines(Colours colours) {
         List<List<String>> paragraphs = new ConformanceExtent(results).paragraphs(colours);
         titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
@@ -136,7 +115,6 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return results.mismatches.getOrDefault(title, List.of());
     }
 
-    /** The paragraph for a limit, with the number of calls for each of its titles. */
     private List<String> describeLimit(ModelLimit limit, List<String> titles) {
         List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.difference() + " " + limit.reason()));
         for (String title : titles) {
@@ -147,15 +125,13 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return lines;
     }
 
-    /** The paragraph for unexplained mismatches with one title, which shows the mismatch with the shortest program. */
     private static List<String> describeUnexplained(List<Mismatch> alike) {
         Mismatch shortest = Collections.min(
                 alike,
                 Comparator.comparingInt(mismatch -> mismatch.program().calls().size()));
         List<String> lines = new ArrayList<>();
         lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
-        // If Linux has failed, as by a crash or lost data, only the title is printed. The calls may reproduce a
-        // security bug of a released kernel.
+        // If Linux has failed, only the title is printed: the calls may reproduce a security bug of a released kernel.
         if (shortest instanceof PageMismatch page) {
             lines.addAll(Wrap.words("  calls      ", page.program().toString().replace("\n", "; ")));
             lines.addAll(Wrap.words(

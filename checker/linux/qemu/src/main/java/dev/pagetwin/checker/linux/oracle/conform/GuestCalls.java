@@ -12,25 +12,18 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
- * Translates the calls of a {@link KernelWorkload} into the calls that {@link ObservedKernel} makes on the real kernel.
- * The translation adds calls that make the kernel predictable, and that read its pages.
- *
- * <p>A workload counts pages of the model. With large folios, each of these may stand for several real pages. For a THP
- * it stands for 256, so {@code va=1 len=1} becomes {@code va=256 len=256}.
+ * Translates a workload's calls for the real kernel: scales the model's pages up, and adds calls that make the kernel
+ * predictable and read its pages.
  */
 final class GuestCalls {
     /** Sleeps until ksmd has woken for the last time. */
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
 
-    /** Clears the access flags of a process's PTEs. */
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
 
     private GuestCalls() {}
 
-    /**
-     * Returns the program that makes these calls. It has real page numbers, and further calls that make reclaim and KSM
-     * predictable. Its setting {@link Arg#SETTLED} lets the kernel finish its deferred work before each call.
-     */
+    /** {@link Arg#SETTLED} lets the kernel finish its deferred work before each call. */
     static Program program(KernelWorkload workload, List<Call> calls) {
         List<Call> real = new ArrayList<>();
         Memory memory = Memory.initial(workload.start().setup());
@@ -51,10 +44,7 @@ final class GuestCalls {
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
-    /**
-     * Returns the {@code observe} calls for all compared pages that are mapped after {@code calls}. Our QEMU plugin
-     * reads the pages at both ends of an observed range, so each {@code observe} covers two compared pages.
-     */
+    /** The plugin reads the pages at both ends of a range, so each {@code observe} covers two compared pages. */
     static List<Call> observationsAfter(KernelWorkload workload, List<Call> calls) {
         Memory memory = memoryAfter(Memory.initial(workload.start().setup()), calls);
         List<Call> observations = new ArrayList<>();
@@ -75,7 +65,6 @@ final class GuestCalls {
         return observations;
     }
 
-    /** Converts the addresses and the length of a call from the model's pages to real ones. */
     private static Call scaledUp(Call call, KernelWorkload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
@@ -84,7 +73,7 @@ final class GuestCalls {
         return real;
     }
 
-    /** The VMAs that the specification predicts after some calls. A call that it does not define changes nothing. */
+    /** A call that the specification does not define changes nothing. */
     private static Memory memoryAfter(Memory start, List<Call> calls) {
         Memory memory = start;
         for (Call call : calls) {

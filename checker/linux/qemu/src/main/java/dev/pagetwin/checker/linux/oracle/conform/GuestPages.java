@@ -13,21 +13,12 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the {@link PageSummary} of a real kernel's page: a summary of its PTE, folio and swap slot, which can be
- * compared with the model's. When a test program observes a page, we get three sources, which the parameters here name:
- *
- * <ul>
- *   <li>{@code procfs}: the flags that our program in the guest reads from pagemap and kpageflags;
- *   <li>{@code descriptor}: the raw page table entry;
- *   <li>{@code dump}: the frames, swap slots and mappings that our QEMU plugin reads from the kernel's memory. Only
- *       this source has the anon-exclusive bit of a page or swap entry, the swap count and the saved tags.
- * </ul>
+ * Builds the {@link PageSummary} of a real page from three sources: {@code procfs} (pagemap and kpageflags), the raw
+ * {@code descriptor}, and the plugin's {@code dump}. Only the dump has the exclusive bit, the swap count and saved
+ * tags.
  */
 public final class GuestPages {
-    /**
-     * The page size of the kernels that are compared with the model. Descriptors are always decoded with this size,
-     * since the bits that matter here are the same for every page size.
-     */
+    /** Descriptors are always decoded with this size, since the bits that matter are the same for every size. */
     static final int PAGE_SIZE = 4096;
 
     private static final int CONT_PTES = 16;
@@ -37,12 +28,7 @@ public final class GuestPages {
 
     private GuestPages() {}
 
-    /**
-     * Adds the dirty bits of a mapped page's PTE and folio. As in {@code ptep_get}, a PTE in a contpte block is dirty
-     * if any PTE of the block is.
-     *
-     * @param descriptors the PTEs of all pages that the program uses, indexed like {@code procfs.page()}
-     */
+    /** As in {@code ptep_get}, a PTE in a contpte block is dirty if any PTE of the block is. */
     static PageSummary withDirtyBits(PageSummary page, PageState procfs, long[] descriptors) {
         if (page.mapcount() == 0) {
             return page;
@@ -63,8 +49,6 @@ public final class GuestPages {
     }
 
     /**
-     * Like {@link #find}, for a distribution's kernel with 4K pages, but never returns null.
-     *
      * @throws Unsupported if the plugin and procfs disagree, which means that the plugin has used wrong addresses or
      *     structure offsets for this kernel
      */
@@ -78,10 +62,8 @@ public final class GuestPages {
     }
 
     /**
-     * The part of a page's state that needs no plugin. It lacks the anon-exclusive, contiguous and dirty bits, the swap
-     * cache and the slot. Every non-zero entry that is not present counts as a swap entry.
-     *
-     * @param descriptor the page's last-level descriptor
+     * Lacks the exclusive, contiguous and dirty bits, the swap cache and the slot. Every non-zero entry that is not
+     * present counts as a swap entry.
      */
     public static PageSummary fromProcfs(PageState procfs, long descriptor) {
         if (descriptor == 0 || !procfs.has("present")) {
@@ -101,10 +83,8 @@ public final class GuestPages {
     }
 
     /**
-     * The state of a page from all three sources, without the contiguous bit and the dirty bits. Returns null if the
-     * plugin has read no page that agrees with procfs.
+     * Lacks the contiguous and dirty bits. Null if the plugin has read no page that agrees with procfs.
      *
-     * @param descriptor the page's last-level descriptor
      * @param pageSize in bytes
      */
     public static @Nullable PageSummary find(GuestState dump, PageState procfs, long descriptor, int pageSize) {
@@ -122,10 +102,7 @@ public final class GuestPages {
         return null;
     }
 
-    /**
-     * All pages of a PMD-mapped THP share one descriptor, so only their index within the PMD tells them apart. Always
-     * true for a mapping by a PTE, and for a hugetlb page ("huge"), which counts as a single page.
-     */
+    /** The pages of a PMD mapping share one descriptor, so only their index tells them apart. A hugetlb page is one. */
     private static boolean isSamePageOfPmd(GuestState.Mapping mapping, PageState procfs, int pageSize) {
         if (!mapping.pmd() || procfs.has("huge")) {
             return true;
@@ -135,7 +112,6 @@ public final class GuestPages {
         return indexInPmd == procfs.page() % pmdPages;
     }
 
-    /** A present page, with the permissions and the MTE attribute of its descriptor. */
     private static PageSummary present(long descriptor, Backing folio) {
         Descriptor bits = MmuTrace.decodeIfValid(descriptor, PAGE_SIZE);
         if (bits == null || !bits.user()) {
@@ -145,10 +121,7 @@ public final class GuestPages {
                 .with(Flag.TAGGED_PTE, bits.tagged());
     }
 
-    /**
-     * Adds what the plugin has read of a page's frame. Returns null if the plugin has not read this frame, or if its
-     * map count differs from procfs.
-     */
+    /** Null if the plugin has not read this frame, or if its map count differs from procfs. */
     private static @Nullable PageSummary withFrame(PageSummary page, long pfn, GuestState dump) {
         for (GuestState.Frame frame : dump.frames()) {
             if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
@@ -162,7 +135,7 @@ public final class GuestPages {
         return null;
     }
 
-    /** Adds the swap count and the saved tags of a slot. Returns null if the plugin has not read that slot. */
+    /** Null if the plugin has not read that slot. */
     private static @Nullable PageSummary withSlot(PageSummary page, long slotId, GuestState dump) {
         for (GuestState.Slot slot : dump.slots()) {
             if (slot.entry() == slotId) {

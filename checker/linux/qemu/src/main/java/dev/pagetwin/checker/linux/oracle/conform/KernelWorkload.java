@@ -18,24 +18,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The system calls that one {@link Conformance} search makes on Linux and on the model, to compare the two. A workload
- * has a fixed <i>start</i>, and further calls that are tried in every order after it. Workloads come from
- * {@code workloads.txt} and from {@link LitmusWorkloads}.
- *
- * <p>The model would be too slow with the 512 pages of a THP. So a folio that is larger than a contpte block is scaled
- * down to two pages in the model. For a THP, each page of the model then stands for 256 real pages.
+ * A workload of {@link Conformance}. The model would be too slow with the 512 pages of a THP, so a folio larger than a
+ * contpte block has two pages in it.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
- * @param calls the further calls, each of which is tried in each state after the start
- * @param depth the largest number of calls in a row after the start
- * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not,
- *     it chooses as Linux usually does
- * @param recordsArrows whether the search records which arrows of the model's state diagrams Linux takes. False for the
- *     workloads that run only nightly, and for those of {@link LitmusWorkloads}
+ * @param depth the most calls in a row after the start
+ * @param allowsEveryPolicy if false, the model chooses as Linux usually does
+ * @param recordsArrows false for the nightly workloads, and for those of {@link LitmusWorkloads}
  */
 public record KernelWorkload(
         String name, Program start, List<Call> calls, int depth, boolean allowsEveryPolicy, boolean recordsArrows) {
-    /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
 
     private static final int MTE_TAGS = 16;
@@ -43,7 +35,6 @@ public record KernelWorkload(
     /** In a workload of at most this many pages, each page is compared. */
     private static final int FEW_PAGES = 4;
 
-    /** The workloads of {@code workloads.txt}, in its order. */
     public static List<KernelWorkload> standard() {
         return Section.read(KernelWorkload.class, "workloads.txt").stream()
                 .map(KernelWorkload::parse)
@@ -88,15 +79,10 @@ public record KernelWorkload(
         return 1 + highestChild;
     }
 
-    /** The number of virtual pages of each process in the model. */
     int pagesPerProcess() {
         return start.setup().get(Arg.PAGES);
     }
 
-    /**
-     * The pages whose states are compared. A small workload compares all pages. A large workload compares the first and
-     * the last page of each range that a call names.
-     */
     List<Integer> comparedPages() {
         if (pagesPerProcess() <= FEW_PAGES) {
             return IntStream.range(0, pagesPerProcess()).boxed().toList();
@@ -122,7 +108,6 @@ public record KernelWorkload(
         return addresses;
     }
 
-    /** The real pages that one page of the model stands for. */
     int realPagesPerModelPage() {
         return realPagesPerModelPage(start.setup());
     }
@@ -133,22 +118,19 @@ public record KernelWorkload(
         return order > CONT_ORDER ? 1 << (order - 1) : 1;
     }
 
-    /** The translation of this workload's system calls into the model's operations. */
     CallPlans plans() {
         boolean hasPmdSize = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
         FolioSizes sizes = new FolioSizes(bounds().order(), /* hasSmallerOrders= */ false, hasPmdSize);
-        // A page of the model has a single granule (16-byte unit with a tag), so a read reports only granule 0.
+        // A page of the model has a single granule.
         return new CallPlans(sizes, /* shownGranules= */ List.of(0));
     }
 
-    /** Whether the swap device does its I/O asynchronously, as a loop device does. */
     boolean hasAsynchronousSwap() {
         return start.setup().is(Arg.SWAP, "loop");
     }
 
     /**
-     * The size and the configuration of the model. It gets so many frames and swap slots that it never runs out. Its
-     * swap slot cache is off: that cache holds only freed slots, which show in no page's state.
+     * The model never runs out of frames or slots. Its slot cache is off, since freed slots show in no page's state.
      */
     Bounds bounds() {
         Profile.Device device = hasAsynchronousSwap() ? Profile.Device.ASYNC : Profile.Device.SYNC;

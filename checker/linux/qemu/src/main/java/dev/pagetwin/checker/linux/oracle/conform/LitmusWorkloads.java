@@ -17,24 +17,12 @@ import java.util.SequencedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/**
- * Turns the repository's litmus tests into workloads for {@link Conformance}, which compares Linux with the model. A
- * litmus test is a short program of system calls, with several cases. A workload is a fixed list of calls, its
- * <i>start</i>, plus the calls to try after it.
- *
- * <p>A case of a test becomes the start of one workload; {@link #of} says which cases are left out. The calls to try
- * after the start are all single calls that can follow it.
- *
- * <p>In a litmus test, the line {@code any} is a wildcard for a call. The parser expands {@code mmap; any} to one case
- * with {@code mmap} alone, and one case for each call that can follow {@code mmap}.
- */
+/** Turns litmus tests into workloads: a case becomes the start, and every call that can follow it is tried. */
 public final class LitmusWorkloads {
     private LitmusWorkloads() {}
 
     /**
-     * The workloads of the tests under {@code counterexamples/litmus}, and of the manual's examples if installed.
-     *
-     * @param isChosen selects tests by their name, which is {@code directory/file} without the extension
+     * Includes the manual's examples if installed. {@code isChosen} gets {@code directory/file} without the extension.
      */
     public static List<KernelWorkload> fromRepository(Predicate<String> isChosen) {
         Path counterexamples = LinuxCounterexamples.directory();
@@ -56,11 +44,8 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a workload for each distinct case of a test. The order matters, since {@link Conformance} tries further
-     * calls only after the first few starts of a test.
-     *
-     * <p>First come the plain cases, which have only the calls written in the test, from the last case to the first.
-     * Then come the cases in which {@code any} has added one call, likewise. Cases with more added calls are left out.
+     * The order matters, since {@link Conformance} goes on only from a test's first few starts: the plain cases from
+     * last to first, and then likewise those in which {@code any} has added one call.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Litmus.Case> cases = Litmus.parse(name, text).cases();
@@ -71,7 +56,6 @@ public final class LitmusWorkloads {
                 .toList();
     }
 
-    /** The programs of the cases to which {@code any} has added this many calls. */
     private static List<Program> startsOf(List<Litmus.Case> cases, int addedCalls) {
         return cases.stream()
                 .filter(testCase -> testCase.anyChoice().chosenCalls().size() == addedCalls)
@@ -79,7 +63,6 @@ public final class LitmusWorkloads {
                 .toList();
     }
 
-    /** Returns a program without its races, signals, injected failures and {@code observe} calls. */
     private static Program undisturbed(Program program) {
         List<Call> calls = Variant.withoutRaces(program.map(call -> call.with(Arg.KILL, false))).calls().stream()
                 .filter(call -> call.type() != CallType.OBSERVE)
@@ -88,7 +71,6 @@ public final class LitmusWorkloads {
         return new Program(program.setup(), calls);
     }
 
-    /** Returns the workload that tries every possible call after this start. */
     private static KernelWorkload followedByEveryCall(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
@@ -103,8 +85,8 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a case for each call that can follow a program. Only the parser knows these calls, so this method appends
-     * {@code any} to the program's text and parses it. The setup of the cases has room for the target of an mremap.
+     * Only the parser knows which calls can follow, so this appends {@code any} to the text. The cases' setup has room
+     * for the target of an mremap.
      */
     private static List<Litmus.Case> continuationsOf(String name, Program start) {
         // Reset the number of pages, so that the parser computes it anew.
@@ -116,10 +98,6 @@ public final class LitmusWorkloads {
         return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
-    /**
-     * Makes a workload, and converts the addresses and lengths of its calls from real pages to pages of the model. With
-     * large folios, one page of the model can stand for many real pages: 256 for a THP.
-     */
     private static KernelWorkload scaledWorkload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.realPagesPerModelPage(start.setup());
         int modelPages = Math.ceilDiv(start.setup().get(Arg.PAGES), scale);

@@ -19,18 +19,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Makes system calls on a distribution's kernel under QEMU, and returns the state of its pages. {@link Conformance}
- * compares that state with the model's.
- *
- * <p>To read pages, this class appends {@code observe} calls to the test program. At each of them, our QEMU plugin
- * reads the state from the kernel's memory. The plugin can do so only while no thread such as kswapd is runnable,
- * so a reading may have to be repeated.
+ * Makes calls on a stock kernel, and reads its pages by appending {@code observe} calls. The plugin can read only while
+ * no thread such as kswapd is runnable, so a reading may have to be repeated.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
-    /** Sleeps so that the kernel's threads can finish their work, such as I/O. */
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
 
-    /** How many times to try reading the state, with a sleep in between. */
     private static final int TRIES_TO_READ = 3;
 
     private final Runner runner;
@@ -40,8 +34,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /**
-     * Boots a kernel to find its <i>layout</i>: the addresses and structure offsets that the plugin needs. The returned
-     * object boots the kernel again when it is first used, and gives that layout to the plugin.
+     * Boots a kernel to find its layout. The result boots it again on first use, with that layout for the plugin.
      *
      * @throws Unsupported if its pages cannot be read
      * @throws Runner.Crash if the kernel crashes before any call
@@ -54,15 +47,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /**
-     * Returns the state of the workload's compared pages after these calls.
-     *
      * @throws KernelFailure if the kernel fails, as by a crash or lost data
      * @throws Unsupported if the run ends early without a failure, or the plugin cannot read the state
      */
     @Override
     public List<PageSummary> pagesAfter(KernelWorkload workload, List<Call> calls) {
-        // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
-        // keeps a snapshot there, and need not repeat the earlier calls next time.
+        // The search tries many last calls after the same earlier ones, so pause there, where the runner keeps a
+        // snapshot.
         Program withoutLastCall = GuestCalls.program(workload, calls.subList(0, calls.size() - 1));
         requirePassed(runner.pauseAfter(withoutLastCall), calls);
         Program program = GuestCalls.program(workload, calls);
@@ -71,24 +62,19 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             Program observing = program.followedBy(observations);
             // The results of the calls are checked against the specification, so lost data is a failure.
             Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
-            // A trace numbers calls from 1.
             int firstObservation = program.calls().size() + 1;
             List<PageSummary> pages = observedPages(workload, observing, trace, firstObservation);
             if (pages != null) {
                 return pages;
             }
-            // Sleep to let the kernel finish its work, and try again. The failed observations have run already, so they
-            // stay in the program.
+            // The failed observations have run already, so they stay in the program.
             Call sleep = AWAIT_IO.with(Arg.MM, observations.get(0).mm());
             program = observing.followedBy(List.of(sleep));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
 
-    /**
-     * Returns the workload's compared pages from the trace of a program that ends with {@code observe} calls. Returns
-     * null if the plugin has read nothing, which happens while a thread such as khugepaged is runnable.
-     */
+    /** Null if the plugin has read nothing, which happens while a thread such as khugepaged is runnable. */
     private static @Nullable List<PageSummary> observedPages(
             KernelWorkload workload, Program observing, Trace trace, int firstObservation) {
         Map<String, PageSummary> pageByAddress = new HashMap<>();
@@ -110,7 +96,6 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 .toList();
     }
 
-    /** Combines what the plugin, procfs and the raw PTEs ({@code descriptors}) say about a page. */
     private static PageSummary abstractPage(
             KernelWorkload workload, GuestState state, PageState procfs, long[] descriptors) {
         PageSummary withoutDirtyBits = GuestPages.findOrThrow(state, procfs, descriptors[procfs.page()]);
@@ -120,14 +105,12 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return page.with(Flag.CONT, isContiguous);
     }
 
-    /** The name of a page's process and the model's number of the page, such as "A0". */
     private static String addressInModel(KernelWorkload workload, PageState page) {
         String process = Arg.MM.text(page.mm());
         int modelPage = page.page() / workload.realPagesPerModelPage();
         return process + modelPage;
     }
 
-    /** Returns the trace of a run that has passed all its calls and is now paused. Throws for any other run. */
     private static Trace requirePassed(Outcome outcome, List<Call> calls) {
         if (!outcome.isPaused()) {
             Failure failure = outcome.failure();

@@ -13,18 +13,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A page that differs between Linux and the model. {@link Conformance} has made the same system calls on both. The
- * model may allow several results for the last call, but Linux's pages match none of them.
+ * The first page that differs between Linux and the closest of the model's results.
  *
- * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
- * {@link PageSummary#words}.
- *
- * @param program the calls; the difference shows after the last call
- * @param address the first page that differs, such as {@code A0} for page 0 of process A
- * @param before that page before the call
- * @param linux that page after the call, on Linux
- * @param model that page in the closest of the model's results, or null if the model cannot finish the call
- * @param limitsMet the known shortcomings of the model that these calls have run into
+ * @param model null if the model cannot finish the call
  */
 record PageMismatch(
         Program program,
@@ -34,19 +25,12 @@ record PageMismatch(
         @Nullable PageSummary model,
         Set<PlanLimit> limitsMet)
         implements Mismatch {
-    /**
-     * The minor flags, which are reported only if nothing else differs. After such a mismatch, the search goes on and
-     * ignores the flag.
-     */
+    /** Reported only if nothing else differs. The search then goes on, and ignores the flag. */
     private static final Set<Flag> MINOR_FLAGS = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     /**
-     * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
-     * differing words, first without the {@link #MINOR_FLAGS} and then with them. The caller ensures that no result
-     * equals Linux's pages.
-     *
-     * @param addresses the names of the compared pages. Every list of pages here has this order
-     * @param results the pages after each way in which the model can end the call
+     * Ranks the results by their differing words, first without the {@link #MINOR_FLAGS}. No result may equal Linux's
+     * pages. Every list of pages has the order of {@code addresses}.
      */
     static PageMismatch closest(
             Program program,
@@ -64,9 +48,7 @@ record PageMismatch(
         List<PageSummary> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
         boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
-        // Report the minor flags only if nothing else differs.
         Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR_FLAGS;
-        // Find the first page that differs.
         int page = 0;
         while (linux.get(page).without(ignoredFlags).equals(closest.get(page).without(ignoredFlags))) {
             page++;
@@ -84,7 +66,6 @@ record PageMismatch(
         return pages.stream().map(page -> page.without(MINOR_FLAGS)).toList();
     }
 
-    /** The {@link #MINOR_FLAGS} in which Linux's page and the model's page differ. */
     List<Flag> differingMinorFlags() {
         return MINOR_FLAGS.stream().filter(this::differsIn).toList();
     }
@@ -93,7 +74,6 @@ record PageMismatch(
         return model != null && model.has(flag) != linux.has(flag);
     }
 
-    /** The number of words that only one side has, over all pages. */
     private static int distance(List<PageSummary> linux, List<PageSummary> model) {
         int words = 0;
         for (int i = 0; i < linux.size(); i++) {
@@ -103,18 +83,13 @@ record PageMismatch(
         return words;
     }
 
-    /** The words that {@code page} has and {@code other} lacks. */
     private static List<String> onlyIn(PageSummary page, PageSummary other) {
         List<String> words = new ArrayList<>(page.words());
         words.removeAll(other.words());
         return words;
     }
 
-    /**
-     * The text by which similar mismatches are grouped. It names the call, the PTE and folio before the call, and the
-     * words that only Linux has (+) or only the model has (-). An example is
-     * {@code load on swap-entry no-folio: +writable -read-only}.
-     */
+    /** As in {@code load on swap-entry no-folio: +writable -read-only}, where + is only on Linux. */
     @Override
     public String title() {
         Call call = program.calls().getLast();

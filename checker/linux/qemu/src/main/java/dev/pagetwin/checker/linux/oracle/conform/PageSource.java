@@ -8,7 +8,7 @@ import java.util.List;
 /** A kernel that shows the state of its pages. */
 public interface PageSource {
     /**
-     * Makes calls after the setup of a workload. The system call specification must define each of them.
+     * The specification must define each of the calls.
      *
      * @return the compared pages of process A by address, and then those of each child
      * @throws KernelFailure if the calls fail a check

@@ -4,10 +4,7 @@ import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 
-/**
- * The committed recordings of which arrows, that is transitions in the model's state diagrams, stock kernels were seen
- * to take. {@code pagetwin linux conform --record} writes them.
- */
+/** The committed arrows that stock kernels were seen to take, from {@code pagetwin linux conform --record}. */
 public final class Recordings {
     private static final List<String> FILES = List.of("linux-6.12.tsv", "linux-7.3.tsv");
 

@@ -12,19 +12,13 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the {@link Layout} of a kernel that pagetwin has not built: the addresses and structure offsets that our QEMU
- * plugin needs to read its memory. They come from the kernel's BTF and symbols.
- *
- * <p>Each line of {@code stock-layout.txt} has the name of a value, and says where to look for it, as in
- * {@code TASK_MM offsetof task_struct mm}. A line can also give a constant, as in {@code TASK_WAITS 0x401}. If several
- * lines have the same name, the first line that works on this kernel counts.
+ * Finds a {@link Layout} from a kernel's BTF and symbols. A line of {@code stock-layout.txt} says where to look, as in
+ * {@code TASK_MM offsetof task_struct mm}, or gives a constant. The first line for a name that works counts.
  */
 public final class StockLayout {
     private StockLayout() {}
 
     /**
-     * Reads the types and symbols of a running kernel.
-     *
      * @throws Unsupported if the page size is not 4K, or the types and symbols do not suffice to read pages, swap slots
      *     and saved tags
      * @throws Runner.Crash if the kernel crashes before any call
@@ -66,8 +60,8 @@ public final class StockLayout {
     }
 
     /**
-     * The address of a symbol, or null. If several symbols have the name, the last one counts. That matters for
-     * {@code mte_pages}: hibernation and swap each have one, and we need the swap code's, which is linked later.
+     * The last symbol of a name counts: hibernation and swap each have an {@code mte_pages}, and swap's is linked
+     * later.
      */
     private static @Nullable Long address(String kallsyms, String symbol) {
         // A line has the address, the type and the name, as in "ffff800080010000 T _stext".

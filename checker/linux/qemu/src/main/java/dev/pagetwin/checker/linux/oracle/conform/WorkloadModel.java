@@ -25,20 +25,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The model of the kernel, set up for one {@link KernelWorkload} (a set of system calls to compare with Linux). This
- * class applies single operations to states of the model, and reads the pages of a state. {@link CallEnds} builds whole
- * system calls from these operations.
- *
- * <p>The specification does not say when PTEs form a contpte block. So in a workload with contpte, the reference
- * implementation runs alongside, and decides that.
+ * The model, set up for one workload. The specification does not say when PTEs form a contpte block, so with contpte
+ * the reference implementation runs alongside, and decides that.
  */
 final class WorkloadModel {
-    /**
-     * A state of the model.
-     *
-     * @param machine the state of the specification
-     * @param implementation a snapshot of the reference implementation; null without contpte
-     */
+    /** {@code implementation} is null without contpte. */
     record State(Machine machine, @Nullable Snapshot implementation) {
         boolean hasImplementation() {
             return implementation != null;
@@ -75,27 +66,17 @@ final class WorkloadModel {
 
     private final KernelWorkload workload;
 
-    /** The virtual pages of each process whose state is compared with Linux. */
     private final List<Integer> comparedPages;
 
-    /** Turns each call into its plan. */
     private final CallPlans plans;
 
-    /**
-     * Decides which branches of a plan are followed: all that any policy allows, or only the branches that Linux
-     * usually takes.
-     */
     private final KernelChoices choices;
 
-    /**
-     * The reference implementation. All states share it, so it is restored from a state's snapshot before each use.
-     */
+    /** All states share it, so it is restored from a state's snapshot before each use. */
     private final Implementation implementation;
 
-    /** The object inside {@link #implementation} that holds its state, for taking and restoring snapshots. */
     private final Kernel implementationState;
 
-    /** The state before any call. */
     private final State bootState;
 
     WorkloadModel(KernelWorkload workload, KernelChoices usualChoices) {
@@ -121,17 +102,14 @@ final class WorkloadModel {
         return bootState;
     }
 
-    /** The plan of a system call: the sequence of operations that it is made of. */
     Plan planOf(Call call) {
         return plans.of(call);
     }
 
-    /** The possible next steps of a plan. There are several where policy has a choice, as in what reclaim takes. */
     List<PlanMove> nextMoves(State state, Plan plan) {
         return plan.nextMoves(state.machine(), choices);
     }
 
-    /** Applies an operation to the specification, and to the reference implementation if that runs too. */
     State applyOperation(State state, Op op) {
         Machine after = op.step(state.machine()).machine();
         if (!state.hasImplementation()) {
@@ -139,12 +117,10 @@ final class WorkloadModel {
         }
         restoreImplementation(state);
         implementation.run(op);
-        // A write to one page of a contpte block may make the block's other PTEs dirty too. Only the implementation
-        // knows the blocks, so copy these dirty bits into the specification's state.
+        // A write may dirty the other PTEs of a contpte block, and only the implementation knows the blocks.
         return new State(implementation.withSpreadDirtyBits(after), implementationState.snapshot());
     }
 
-    /** Puts the reference implementation into a state, if it runs in this workload. */
     private void restoreImplementation(State state) {
         Snapshot snapshot = state.implementation();
         if (snapshot != null) {
@@ -152,12 +128,10 @@ final class WorkloadModel {
         }
     }
 
-    /** The changes of pages between two states, each as an arrow of the model's state diagrams. */
     List<Arrow> arrowsBetween(State before, State after) {
         return projection(before).arrowsTo(projection(after));
     }
 
-    /** Reduces a state to what the state diagrams show. */
     private Projection projection(State state) {
         Machine machine = state.machine();
         restoreImplementation(state);
@@ -174,7 +148,6 @@ final class WorkloadModel {
         for (MmId mm : machine.bounds().mmIds()) {
             for (int page : comparedPages) {
                 Va va = Va.of(page);
-                // Null if the page is not mapped.
                 Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
                 pages.add(ModelPages.pageAt(machine, mm, va)
                         .with(Flag.CONT, state.hasImplementation() && implementation.hasPteCont(mm, va))

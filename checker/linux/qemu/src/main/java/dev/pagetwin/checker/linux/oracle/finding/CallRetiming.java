@@ -13,31 +13,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Varies the timing of one system call, to find a recorded failure again on another build of the kernel. A
- * {@link Finding} is a failure with the programs that cause it, and the call is in the last of these programs. A
- * <i>variant</i> is a copy of the finding with another value for one of these arguments of the call:
- *
- * <ul>
- *   <li>{@code fail-nth}: which of the call's allocations fails;
- *   <li>{@code delay}: how long after the start of the call a racing thread starts ({@code race}), or the process gets
- *       SIGKILL ({@code kill});
- *   <li>{@code resume}: when a race switches back. With {@code resume=500}, this call of the racing thread is
- *       interrupted after 500 instructions, and the first thread goes on.
- * </ul>
- *
- * <p>An argument with the value 0 is absent. Times count instructions, which in the guest take one nanosecond each.
+ * Varies {@code fail-nth}, {@code delay} or {@code resume} of one call in a finding's last program, to find the failure
+ * on another build. An argument of 0 is absent. Times count instructions, which take a nanosecond each in the guest.
  */
 final class CallRetiming {
-    /** The number of delays that are spread evenly over a call. */
     private static final int EVEN_DELAYS = 200;
 
-    /**
-     * The number of delays that are tried on each side of the recorded one. The i-th of them lies
-     * {@code NEAR_STEP * i * i} instructions away.
-     */
+    /** On each side of the recorded delay. */
     private static final int NEAR_DELAYS = 16;
 
-    /** The distance of the nearest delay from the recorded one, in instructions. */
+    /** In instructions. */
     private static final int NEAR_STEP = 4;
 
     private final Runner runner;
@@ -59,21 +44,18 @@ final class CallRetiming {
         this.call = finding.program().calls().get(index);
     }
 
-    /** The variants in which each allocation of the call fails in turn; none if the call has no fail-nth. */
     Stream<Finding> withOtherFailingAllocation() {
         if (!call.has(Arg.FAIL_NTH)) {
             return Stream.empty();
         }
         int lastNth = call.get(Arg.FAIL_NTH);
-        // Find the largest fail-nth worth trying: double the recorded number until it exceeds the number of allocations
-        // that the call makes on this kernel. Each test of the loop's condition runs the programs.
+        // Double fail-nth until it exceeds the call's allocations on this kernel. Each test runs the programs.
         while (lastNth < Arg.FAIL_NTH.max() && reachesAllocation(lastNth)) {
             lastNth = Math.min(2 * lastNth, Arg.FAIL_NTH.max());
         }
         return withEachValue(Arg.FAIL_NTH, IntStream.rangeClosed(1, lastNth));
     }
 
-    /** Whether the call makes at least {@code nth} allocations, so that a failure is injected. */
     private boolean reachesAllocation(int nth) {
         Program program = finding.program().with(index, original -> original.with(Arg.FAIL_NTH, nth));
         Trace.Completion completion = runner.run(finding.earlier(), program, /* profile= */ false)
@@ -83,11 +65,7 @@ final class CallRetiming {
         return completion == null || completion.injected();
     }
 
-    /**
-     * The variants with another delay. Three sets of delays are tried: values near the recorded delay, the call's
-     * preemption points, and values spread evenly over the call. If the call starts no race and gets no signal,
-     * only its {@code resume} is varied, near the recorded value.
-     */
+    /** Tries delays near the recorded one, at the preemption points, and evenly over the call. */
     Stream<Finding> withOtherDelay() {
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
             return withOtherResume();
@@ -111,7 +89,6 @@ final class CallRetiming {
         return withEachValue(Arg.DELAY, delays.distinct());
     }
 
-    /** The variants with a {@code resume} near the recorded value; none if the call has no such argument. */
     private Stream<Finding> withOtherResume() {
         if (!call.has(Arg.RESUME)) {
             return Stream.empty();
@@ -120,10 +97,7 @@ final class CallRetiming {
         return withEachValue(Arg.RESUME, times);
     }
 
-    /**
-     * The few variants that are closest to the recorded timing. A fail-nth goes up and down by one. A delay moves to
-     * the previous and the next preemption point of the call on this kernel.
-     */
+    /** A fail-nth moves by one, and a delay to the previous and the next preemption point. */
     List<Finding> nearest() {
         List<Finding> variants = new ArrayList<>();
         if (call.has(Arg.FAIL_NTH)) {
@@ -140,17 +114,13 @@ final class CallRetiming {
         return variants;
     }
 
-    /** The nearest of the values below the recorded one, and the nearest above it. */
     private static IntStream neighbours(int recorded, int[] values) {
         return IntStream.concat(
                 IntStream.of(values).filter(value -> value < recorded).max().stream(),
                 IntStream.of(values).filter(value -> value > recorded).min().stream());
     }
 
-    /**
-     * Runs the programs without this call's race or signal, and returns a trace that has the timing of each call. The
-     * change can leave a later call with undefined behaviour, and such calls are dropped.
-     */
+    /** Without this call's race or signal, a later call can be undefined. Such calls are dropped. */
     private Trace runUndisturbed() {
         Program undisturbed = finding.program()
                 .with(index, original -> original.with(Arg.RACE, 0).with(Arg.KILL, 0));
@@ -158,7 +128,6 @@ final class CallRetiming {
                 .trace();
     }
 
-    /** The call's preemption points ({@link Trace.Point}), such as the moments at which it drops a lock. */
     private IntStream delaysAtLockDrops(Trace trace) {
         return trace.preemptionPoints(callNumber).stream().mapToInt(Trace.Point::delay);
     }
@@ -174,7 +143,6 @@ final class CallRetiming {
                 .flatMap(distance -> IntStream.of(time + distance, time - distance));
     }
 
-    /** One variant for each value of an argument of the call. */
     private Stream<Finding> withEachValue(Arg arg, IntStream values) {
         return values.mapToObj(value ->
                 finding.withLastProgram(finding.program().with(index, original -> original.with(arg, value))));

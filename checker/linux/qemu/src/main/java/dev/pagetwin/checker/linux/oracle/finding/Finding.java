@@ -11,22 +11,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A failure of a real kernel, together with the test programs that cause it. Runs are deterministic, so these programs
- * always fail in this way on the same kernel. A {@link Runner} runs programs on one kernel.
+ * A failure, with the programs that cause it. In a variant with other programs, {@code failure} is only what to look
+ * for.
  *
- * <p>To shrink a finding, or to decide whether the patch is to blame, callers ask whether slightly different programs
- * fail in the same way. Methods such as {@link #withLastProgram} make such a <i>variant</i>. Its {@code failure} is
- * only what to look for: {@link #runOn} runs the variant, and {@link #findIn} tells whether the failure has occurred.
- *
- * <p>Some failures belong to no system call. These may show only in the <i>leak check</i>, which repeats the programs
- * and reads kernel counters, such as the sizes of slab caches. With {@code leakReadings} = 6, a counter must be seen to
- * grow six times to count as a leak. More readings are surer, and slower.
- *
- * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
- * @param program the failing program
+ * @param earlier the programs that run first, from a fresh boot on. Most failures need none
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
-    /** The value of {@code leakReadings} that skips the leak check. */
     static final int NO_LEAK_CHECK = 0;
 
     public Finding {
@@ -37,57 +27,44 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         this(List.of(), program, failure);
     }
 
-    /** The earlier programs, and then this one. */
     public List<Program> programs() {
         return Stream.concat(earlier.stream(), Stream.of(program)).toList();
     }
 
-    /** What identifies the bug across runs. */
     public Signature signature() {
         return Signature.of(failure, programs());
     }
 
     // Deriving variants.
 
-    /** Returns a variant with another last program, and the same expected failure. */
     public Finding withLastProgram(Program other) {
         return new Finding(earlier, other, failure);
     }
 
-    /** Returns a variant that ends with the program at index {@code last} of {@link #programs}. */
     public Finding endingWithProgram(int last) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
-    /** Returns a variant with another program at this index of {@link #programs}. */
     Finding withProgram(int index, Program other) {
         List<Program> programs = new ArrayList<>(programs());
         programs.set(index, other);
         return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
 
-    /**
-     * Returns this finding without the calls after the failing one, which cannot have caused it. All calls stay if the
-     * failure names no call, or includes a crash or a breach of a page table rule, which any call may have caused.
-     */
+    /** All calls stay if the failure names none, or includes a crash or breach, which any call may have caused. */
     public Finding withoutCallsAfterFailure() {
         return failure.call() == Failure.NO_CALL || failure.includesCrashOrBreach()
                 ? this
                 : withLastProgram(ProgramSlice.through(program, failure.call()));
     }
 
-    /** Returns a variant without the earlier programs. */
     public Finding withoutEarlierPrograms() {
         return new Finding(program, failure);
     }
 
     // Running the programs, and looking for the failure.
 
-    /**
-     * Runs the programs on a kernel.
-     *
-     * @param leakReadings how often a counter must grow to count as a leak, or {@link #NO_LEAK_CHECK}
-     */
+    /** {@code leakReadings} is how often a counter must grow to count as a leak, or {@link #NO_LEAK_CHECK}. */
     public Outcome runOn(Runner runner, int leakReadings) {
         // A failure at a call shows without the leak check.
         boolean needsLeakCheck = failure.call() == Failure.NO_CALL && leakReadings > NO_LEAK_CHECK;
@@ -96,17 +73,13 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
-    /**
-     * Looks for the expected failure in an outcome of these programs. Returns a finding with the outcome's own version
-     * of the failure, which may be at another call. Returns null if the outcome does not have the failure.
-     */
+    /** Returns the outcome's own version of the failure, which may be at another call, or null. */
     public @Nullable Finding findIn(Outcome outcome) {
         if (!outcome.program().equals(program)) {
             // An earlier program has crashed the kernel.
             return null;
         }
-        // The failure may be a regression: a result that is legal, but worse than on the unpatched kernel. A single
-        // outcome does not list that as a failure, so look for the result itself.
+        // A single outcome does not list a regression as a failure, so look for the result itself.
         if (Regression.isShownBy(outcome, failure)) {
             return this;
         }
@@ -118,24 +91,16 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return null;
     }
 
-    /**
-     * Runs the programs, with the full leak check if the failure names no call. Returns the failure as this kernel
-     * shows it, at whatever call and however mildly, or null if it does not show. {@link #failsAlikeOn(Runner)} is
-     * stricter.
-     */
+    /** The failure as this kernel shows it, at whatever call and however mildly, or null. */
     public @Nullable Finding reproduceOn(Runner runner) {
         return findIn(runOn(runner, Runner.LEAK_READINGS));
     }
 
-    /**
-     * Whether a kernel has the same failure at the same call, and at least as badly: the kernel must leak at least as
-     * much, and must crash if this failure includes a crash.
-     */
+    /** Requires the same failure at the same call, at least as large a leak, and a crash if this has one. */
     public boolean failsAlikeOn(Runner runner) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);
     }
 
-    /** Like {@link #failsAlikeOn(Runner)}, with a given number of leak readings. */
     public boolean failsAlikeOn(Runner runner, int leakReadings) {
         Finding same = findIn(runOn(runner, leakReadings));
         if (same == null || same.failure.call() != failure.call()) {
@@ -146,17 +111,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return leaksAsMuch && crashesAsWell;
     }
 
-    /**
-     * Returns the cheapest {@code leakReadings} with which the failure still shows. That is normally
-     * {@link Runner#FEW_LEAK_READINGS}. But a crash that belongs to no call may need no leak check at all. This method
-     * tries that once, since it makes all later runs far cheaper.
-     */
+    /** A crash outside any call may need no leak check. That is tried once, since it makes later runs far cheaper. */
     public int leakReadingsNeededOn(Runner runner) {
         boolean showsWithoutLeakCheck = isCrashOrBreachWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
         return showsWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Whether the failure is a crash or a breach of a rule for page tables and TLBs, and belongs to no call. */
     boolean isCrashOrBreachWithoutCall() {
         return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }

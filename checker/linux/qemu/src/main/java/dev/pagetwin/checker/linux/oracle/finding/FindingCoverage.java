@@ -7,13 +7,8 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
 
-/** Runs the programs of a {@link Finding}, and returns which kernel instructions they have executed. */
 public record FindingCoverage(Finding finding) {
-    /**
-     * The instructions that the last program runs. If the expected crash comes only after the program
-     * has ended, the result also covers the kernel's deferred work. If the kernel has crashed while the file of a leak
-     * counter was read, the result covers that read too.
-     */
+    /** Includes the deferred work, or the read of a leak counter, if the expected crash comes only then. */
     public BitSet ofLastProgram(Runner runner) {
         BitSet executed = new BitSet();
         Outcome outcome = finding.runOn(runner, Finding.NO_LEAK_CHECK);
@@ -29,7 +24,6 @@ public record FindingCoverage(Finding finding) {
         return executed;
     }
 
-    /** The instructions that the earlier programs run. */
     public BitSet ofEarlierPrograms(Runner runner) {
         BitSet executed = new BitSet();
         List<Program> earlier = finding.earlier();

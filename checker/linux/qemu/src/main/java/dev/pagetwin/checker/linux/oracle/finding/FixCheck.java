@@ -8,14 +8,12 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks whether a kernel has really fixed a failure that another kernel has. */
 public final class FixCheck {
     private FixCheck() {}
 
     /**
-     * Whether the bug is really gone. The fixed kernel must run the program to its end. The calls
-     * before the failure must also have the same results as on the failing kernel. Otherwise a kernel that merely
-     * refuses these calls, and so never gets to the bug, would count as fixed.
+     * The fixed kernel must complete the program, with the same results up to the failure. Otherwise a kernel that
+     * merely refuses these calls would count as fixed.
      */
     public static boolean isFixed(Finding finding, Runner fixed, Runner failing) {
         Outcome onFixed = fixed.run(finding.earlier(), finding.program(), /* profile= */ false);
@@ -35,20 +33,17 @@ public final class FixCheck {
         return onFixed.isCompleted() && (failingCall > Failure.NO_CALL || checksLeaksAlike(finding, fixed, failing));
     }
 
-    /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
     private static boolean endAlike(Trace.Completion first, Trace.Completion second) {
         return first.seen().result() == second.seen().result() && first.injected() == second.injected();
     }
 
     /**
-     * Whether the leak check works on the fixed kernel: it must meet no error that the failing kernel does not have
-     * too. An example is a counter that cannot be read. Such a counter never seems to grow, so the leak would seem
-     * fixed.
+     * The leak check must meet no new error: a counter that cannot be read never grows, so the leak would seem fixed.
      */
     private static boolean checksLeaksAlike(Finding finding, Runner fixed, Runner failing) {
         List<ExecutorError> errorsOfFailing =
                 new ArrayList<>(failing.vm().bootTrace().executorErrors());
-        // The outcomes do not matter here. Each runner collects the errors of its leak check.
+        // Run only so that each runner collects the errors of its leak check.
         finding.runOn(failing, Runner.FEW_LEAK_READINGS);
         finding.runOn(fixed, Runner.FEW_LEAK_READINGS);
         errorsOfFailing.addAll(failing.errorsBetweenPrograms());

@@ -9,17 +9,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a difference between a patched kernel and its base, the kernel without the patch, is real or noise.
- * The difference can be of any kind, such as a failure, a cost or the outcome of a race.
- *
- * <p>Any patch shifts timer ticks, race windows and page frames. So the test is run again in <i>variants</i> that shift
- * these things on purpose. The patch is the cause of a difference only if the base shows it in no variant, and the
- * patched kernel shows it in enough of them.
+ * Decides whether a difference from the base is real. Any patch shifts timer ticks, race windows and frames, so
+ * variants shift them on purpose. The patch is the cause only if the base shows the difference in no variant, and the
+ * patched kernel in enough.
  */
 public final class Noise {
     private Noise() {}
 
-    /** Whether one run of the base shows what the patched kernel has shown. */
     public enum Sighting {
         SHOWN,
         ABSENT,
@@ -31,9 +27,7 @@ public final class Noise {
         }
     }
 
-    /** The cause of a difference. */
     public enum Cause {
-        /** The difference is real. */
         PATCH,
         /** The base shows the same behaviour in some variant, so the patch is not needed for it. */
         BASE,
@@ -44,11 +38,7 @@ public final class Noise {
     }
 
     /**
-     * The result of {@link #decide}.
-     *
-     * @param <V> the type of a variant
-     * @param witness the variant in which the base has behaved like the patched kernel; null unless the cause is
-     *     {@link Cause#BASE}
+     * @param witness the variant in which the base has shown it; null unless the cause is {@link Cause#BASE}
      * @param answered the number of variants that have run on the base far enough to tell
      */
     public record Decision<V extends Object>(
@@ -58,19 +48,11 @@ public final class Noise {
         }
     }
 
-    /**
-     * Tries the variants on the base, and then on the patched kernel. Runs no more of them than the decision needs.
-     *
-     * @param variants consumed one at a time, so a caller can end the stream once the runs have used up its budget
-     * @param onBase runs a variant on the base
-     * @param onPatched runs a variant on the patched kernel, and returns whether it shows the difference
-     * @param requiredRepeats in how many variants the patched kernel must show the difference
-     */
+    /** Runs no more variants than it needs. They are consumed one at a time, so a caller can end the stream early. */
     public static <V extends Object> Decision<V> decide(
             Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int requiredRepeats, Stop stop) {
         List<V> tried = new ArrayList<>();
-        // Run the variants on the base until an answer is SHOWN or UNKNOWN. The stream is lazy, so no later variant
-        // runs, and the last element of "tried" is the variant with that answer.
+        // The stream is lazy, so the last element of "tried" is the first variant that answers SHOWN or UNKNOWN.
         Sighting sighting = variants.map(variant -> {
                     tried.add(variant);
                     return stop.shouldStop() ? Sighting.UNKNOWN : onBase.apply(variant);
@@ -87,17 +69,11 @@ public final class Noise {
         };
     }
 
-    /**
-     * Decides with runs on the base alone. Use this if seeing the difference once on the patched kernel is enough, as
-     * for a crash: a correct kernel never crashes.
-     */
+    /** Runs only the base. For when one sighting on the patched kernel is enough, as for a crash. */
     public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
         return decide(variants, onBase, /* onPatched= */ _ -> true, /* requiredRepeats= */ 0, stop);
     }
 
-    /**
-     * Runs variants on the patched kernel until enough of them have shown the difference, or too few are left for that.
-     */
     private static <V extends Object> Cause repeatOnPatched(
             List<V> variants, Predicate<V> onPatched, int requiredRepeats, Stop stop) {
         int stillNeeded = requiredRepeats;

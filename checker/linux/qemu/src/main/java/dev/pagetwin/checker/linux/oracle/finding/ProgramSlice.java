@@ -25,9 +25,8 @@ public final class ProgramSlice {
     }
 
     /**
-     * Returns the program without the steps that cannot have affected some pages. A step stays if it has no address, or
-     * if it touches these pages in any process. The steps are visited from last to first, so that a page that a call
-     * has moved there is followed back to its earlier address.
+     * Keeps the steps that have no address, or touch these pages in any process. It goes backwards, so that a moved
+     * page is followed to its earlier address.
      */
     public static Program of(Program program, Range pages) {
         BitSet relevant = new BitSet();
@@ -38,7 +37,7 @@ public final class ProgramSlice {
             boolean touches = false;
             for (Call call : steps.get(i).calls()) {
                 if (call.type().takes(Arg.TO)) {
-                    // This call moves pages. Where the destination is relevant, so is the source.
+                    // Where the destination of a move is relevant, so is the source.
                     relevant.get(call.get(Arg.TO), call.destination().end()).stream()
                             .forEach(offset -> relevant.set(call.va() + offset));
                 }

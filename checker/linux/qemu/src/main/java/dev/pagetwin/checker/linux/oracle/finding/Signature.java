@@ -13,15 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Identifies a bug across runs, so that a list of known bugs (a <i>baseline</i>) can name it. A signature is the title
- * of a failure and its <i>prerequisites</i>: the unusual calls and settings in the shrunk program that shows it. In
- * {@code lost data with fork, madvise.free}, the title is {@code lost data}, and two prerequisites follow.
- *
- * <p>One bug can shrink to different programs, so a signature also {@linkplain #covers covers} failures with further
- * prerequisites.
- *
- * <p>The signature of a crash has no prerequisites. Its title, which usually names a function, is enough to identify
- * the crash. Prerequisites would also reveal how to crash the kernel.
+ * Identifies a bug across runs by its title and prerequisites, as in {@code lost data with fork, madvise.free}. One bug
+ * can shrink to different programs, so a signature also covers failures with further prerequisites. A crash has none:
+ * its title identifies it, and they would reveal how to crash the kernel.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";
@@ -31,40 +25,31 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return new Signature(failure.title(), new TreeSet<>());
     }
 
-    /** The signature of a failure of these programs. */
     public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> prerequisites = new TreeSet<>();
-        // A crash, or a broken rule for page tables and TLBs, has a kernel stack, and gets no prerequisites.
         if (!failure.source().hasKernelStack()) {
             programs.forEach(program -> prerequisites.addAll(prerequisites(program)));
         }
         return new Signature(failure.title(), prerequisites);
     }
 
-    /** The prerequisites in a program's setup and calls. */
     public static SortedSet<String> prerequisites(Program program) {
         SortedSet<String> prerequisites = new TreeSet<>(prerequisites(program.setup()));
         program.calls().forEach(call -> prerequisites.addAll(prerequisites(call)));
         return prerequisites;
     }
 
-    /**
-     * Makes free text safe to use as a title. It replaces " with ", which {@link #parse} takes as the end of the title.
-     */
+    /** Replaces " with ", which {@link #parse} takes as the end of the title. */
     public static String escape(String text) {
         return text.replace(WITH, ", ");
     }
 
-    /** Parses what {@link #toString} writes. */
     public static Signature parse(String text) {
         String[] parts = text.split(WITH, 2);
         List<String> prerequisites = parts.length < 2 ? List.of() : List.of(parts[1].split(", "));
         return new Signature(parts[0], new TreeSet<>(prerequisites));
     }
 
-    /**
-     * The prerequisites in one call: its name, unless the call table marks it as ordinary, and its unusual arguments.
-     */
     public static List<String> prerequisites(Call call) {
         List<String> prerequisites = new ArrayList<>();
         CallRow row = CallTable.row(call.type());
@@ -79,7 +64,6 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return prerequisites;
     }
 
-    /** Adds the prerequisite for one argument of a call. Most arguments are usual, and add nothing. */
     private static void addPrerequisiteOf(Arg arg, Call call, List<String> prerequisites) {
         switch (arg) {
             case ORDER -> prerequisites.add("large-folios");
@@ -116,8 +100,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
 
     /** Whether another signature has the same title, and at least these prerequisites. */
     public boolean covers(Signature other) {
-        // The title of a crash may itself contain " with ". If this signature was parsed from such a title, parse() has
-        // wrongly split it into a title and prerequisites. toString() joins the two again.
+        // The title of a crash may contain " with ", at which parse() has wrongly split it. toString() joins it again.
         boolean isSameUnsplitTitle = toString().equals(other.title);
         return isSameUnsplitTitle || (title.equals(other.title) && other.prerequisites.containsAll(prerequisites));
     }

@@ -17,27 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Lists, in the order of time, the events that make up a breach: a kernel's violation of an {@link MmuRule}.
- *
- * <p>Every {@link Breach} has a page table store at its centre, and at most one other event that came too early or too
- * late for it. Typical timelines are:
- *
- * <ul>
- *   <li>the store clears a PTE; a flush misses that PTE; the frame is freed;
- *   <li>the store clears a PTE; a flush is missing; a second store maps another frame;
- *   <li>a frame gets new data and no tags; the store maps it;
- *   <li>the store alone, if it is not atomic and may therefore lose a dirty bit.
- * </ul>
- */
+/** Lists the events of a {@link Breach} in order: its store, and at most one other that came too early or too late. */
 public final class BreachTimeline {
     /**
-     * One event, and the state after it in words.
-     *
-     * @param event null if there is no recorded event to point to, as for a flush that is missing
-     * @param table the entry in the page table
-     * @param oldTable the entry that the store at the centre of the breach has replaced; null for other events
-     * @param tlb the translations that a TLB may hold
+     * @param event null if none was recorded, as for a missing flush
+     * @param oldTable what the breach's store has replaced; null for other events
      */
     public record Item(
             @Nullable MmuEvent event,
@@ -49,7 +33,6 @@ public final class BreachTimeline {
     private final Breach breach;
     private final MmuPhrases phrases;
 
-    /** The store at the centre of the breach. */
     private final Stored store;
 
     private final List<Item> items = new ArrayList<>();
@@ -60,7 +43,6 @@ public final class BreachTimeline {
         this.store = breach.store();
     }
 
-    /** Returns the events of a breach, the earliest first. */
     public static List<Item> of(Breach breach, MmuPhrases phrases) {
         BreachTimeline timeline = new BreachTimeline(breach, phrases);
         Breach.Shortfall flushDefect = breach.shortfall();
@@ -76,7 +58,6 @@ public final class BreachTimeline {
         return timeline.items;
     }
 
-    /** The store; the flush that leaves the old translation in a TLB; the event that needed it to be gone. */
     private void listFailedFlush(Breach.Shortfall flushDefect, @Nullable MmuEvent tooEarly) {
         String table = describeEntry(store.now());
         List<TlbEntry> staleTlb = describeTlb(store.was(), store.now());
@@ -90,7 +71,6 @@ public final class BreachTimeline {
         }
     }
 
-    /** The timelines of the rules that need no flush. These rules are about tags and dirty bits. */
     private void listWithoutFlush(@Nullable MmuEvent otherEvent) {
         switch (otherEvent) {
             case Filled fill -> {
@@ -125,7 +105,6 @@ public final class BreachTimeline {
                 describeTlb(store.was(), store.now())));
     }
 
-    /** @param staleEntry the old entry that a TLB may still hold, if there is one */
     private void addSecondStore(Stored second, @Nullable Descriptor staleEntry) {
         addEvent(
                 second,
@@ -134,12 +113,10 @@ public final class BreachTimeline {
                 describeTlb(staleEntry, second.now()));
     }
 
-    /** Adds tags that are written only after the store. */
     private void addLateTags(TagsFilled tags) {
         addEventWithoutStaleTlb(tags, "the tags of frame " + hex(tags.frame()) + " are written", store.now());
     }
 
-    /** Adds an event for which the page table and the TLB are shown with the same entry. */
     private void addEventWithoutStaleTlb(MmuEvent event, String description, @Nullable Descriptor entry) {
         addEvent(event, description, describeEntry(entry), describeTlb(/* old= */ null, entry));
     }

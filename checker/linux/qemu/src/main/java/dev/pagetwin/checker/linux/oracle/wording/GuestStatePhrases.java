@@ -16,11 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Describes the mappings, frames and swap slots of a real kernel, for the message about a broken invariant. An example
- * is "frame 0x4a2 (map count 1, 2 references) with 1 PTE". Our QEMU plugin has read these objects from the guest's
- * memory.
- */
+/** Describes a real kernel's mappings, frames and swap slots, for the message about a broken invariant. */
 public final class GuestStatePhrases {
     private final GuestState guest;
 
@@ -28,16 +24,9 @@ public final class GuestStatePhrases {
         this.guest = guest;
     }
 
-    /**
-     * Describes the first mapping, slot or frame for which an invariant does not hold.
-     *
-     * <p>The invariant was checked on a copy of the guest's state in the specification's types, which
-     * {@code StateAbstraction} has made. So the result names each object by an id of the specification, whose number is
-     * an index into the guest's lists. For example, {@code Pfn} 3 stands for {@code guest.frames().get(3)}.
-     */
+    /** The number of a specification's id indexes the guest's lists: {@code Pfn} 3 is {@code guest.frames().get(3)}. */
     public String describeFailedPlace(Checks checks) {
-        // checks.broken() lists the places at which the invariant does not hold. A place is a list of ids, such as a
-        // process and an address. The last id names the object.
+        // A place is a list of ids, and the last one names the object.
         List<Object> place = checks.broken().get(0).parts();
         Object id = place.isEmpty() ? null : place.getLast();
         return switch (id) {
@@ -45,16 +34,13 @@ public final class GuestStatePhrases {
             case Pfn pfn -> describe(guest.frames().get(pfn.index()));
             case SlotId slot -> describe(guest.slots().get(slot.index()));
             case Offset offset -> {
-                // An offset is a position in the specification's only file. The copy puts the guest's frames into that
-                // file, and the swap slots after them: with 3 frames, offset 2 is frame 2 and offset 3 is slot 0. If
-                // the guest has no frame, a placeholder takes offset 0.
+                // The file has the guest's frames, or one placeholder, and then the swap slots.
                 int firstSlotOffset = Math.max(1, guest.frames().size());
                 yield offset.index() < firstSlotOffset
                         ? describe(guest.frames().get(offset.index()))
                         : describe(guest.slots().get(offset.index() - firstSlotOffset));
             }
-            // One case remains: a free swap slot that still has the saved MTE tags of its page. There the id is a
-            // string, the name of the slot.
+            // A free swap slot that still has saved tags. Its id is a string, the name of the slot.
             case null, default -> describeSlotNamed(id);
         };
     }
@@ -68,14 +54,13 @@ public final class GuestStatePhrases {
         return "the check names no mapping, frame or swap slot";
     }
 
-    /** Describes a page table entry, and the frame or swap slot that it refers to. */
     public String describe(Mapping mapping) {
         String target = describeTarget(mapping);
         return "the entry 0x" + Long.toHexString(mapping.descriptor()) + " for address 0x"
                 + Long.toHexString(mapping.address()) + " refers to " + target;
     }
 
-    /** Describes the swap slot or the frame that a mapping refers to; empty if the plugin has not read it. */
+    /** Empty if the plugin has not read the slot or frame. */
     private String describeTarget(Mapping mapping) {
         for (GuestState.Slot slot : guest.slots()) {
             if (slot.entry() == mapping.slot()) {
@@ -90,7 +75,6 @@ public final class GuestStatePhrases {
         return "";
     }
 
-    /** Describes a frame with its flags, its counts and the number of PTEs that map it. */
     private String describe(Frame frame) {
         long mappings = guest.mappings().stream()
                 .filter(mapping -> mapping.pfn() == frame.pfn())
@@ -105,7 +89,6 @@ public final class GuestStatePhrases {
                 + Phrases.count(mappings, "PTE");
     }
 
-    /** Describes a swap slot with its state, its count and the number of PTEs that refer to it. */
     private String describe(GuestState.Slot slot) {
         long entries = guest.mappings().stream()
                 .filter(mapping -> mapping.slot() == slot.entry())

@@ -10,25 +10,11 @@ import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Describes page table stores, TLB invalidations and page table entries. The phrases go into the report about a kernel
- * that has broken one of the architecture's rules for page tables and TLBs, such as break-before-make.
- *
- * <p>In Arm's terms, a TLBI is the instruction that invalidates TLB entries, a DSB is the barrier that waits for it,
- * and an ASID names an address space.
- */
+/** Describes stores, TLB invalidations and page table entries for the report of a breach. */
 public final class MmuPhrases {
-    /**
-     * A translation that a TLB may hold.
-     *
-     * @param stale whether the page table has another entry; see {@link #describeTlb}
-     */
     public record TlbEntry(String text, boolean stale) {}
 
-    /**
-     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
-     * written, and otherwise "clean".
-     */
+    /** A writable entry is "dirty" if hardware has marked it as written, and otherwise "clean". */
     private enum Permission {
         NO_ACCESS("no-access"),
         DIRTY("dirty"),
@@ -48,17 +34,14 @@ public final class MmuPhrases {
         this.pageSize = pageSize;
     }
 
-    /** Describes a store, as in "a store clears the PTE of 0x1000 in ASID 2". */
     public String describeStore(Stored store, MmuRule brokenRule) {
         Entry entry = store.entry();
-        // A kernel loses a dirty bit if it overwrites a PTE with a plain store instead of an atomic exchange. So for
-        // that rule, the text points out that the store is plain.
+        // It is a plain store, instead of an atomic exchange, that loses a dirty bit.
         String subject = brokenRule == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
         return subject + " " + verb(store) + " " + level(entry) + " of " + hex(entry.page() * pageSize) + " in ASID "
                 + entry.asid();
     }
 
-    /** Chooses the verb from the entry before and after the store. Null stands for an invalid entry. */
     private static String verb(Stored store) {
         if (store.now() == null) {
             return "clears";
@@ -66,7 +49,6 @@ public final class MmuPhrases {
         return store.was() == null ? "sets" : "changes";
     }
 
-    /** Names the level of an entry by the number of pages that it covers. */
     private String level(Entry entry) {
         if (entry.pages() == 1) {
             return "the PTE";
@@ -75,11 +57,7 @@ public final class MmuPhrases {
         return entry.pages() == ptesPerTable ? "the PMD" : "an upper entry";
     }
 
-    /**
-     * Says why a stale translation may still be in a TLB.
-     *
-     * @param flush the TLBI that has failed to remove the translation; null if there was none
-     */
+    /** Says why a TLB may still be stale. {@code flush} is the TLBI that fell short, or null. */
     public String describeShortfall(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
         String tlbi = flush == null ? "" : "a TLBI of " + scope(flush) + " ";
         return switch (shortfall) {
@@ -94,7 +72,6 @@ public final class MmuPhrases {
         };
     }
 
-    /** Describes the pages and the address space that a TLB invalidation covers. */
     private String scope(Invalidated flush) {
         String space = flush.asid() == Invalidated.ANY ? "every ASID" : "ASID " + flush.asid();
         boolean coversAllPages = flush.end() == Long.MAX_VALUE;
@@ -105,10 +82,7 @@ public final class MmuPhrases {
         return Phrases.count(pages, "page") + " at " + hex(flush.first() * pageSize) + " in " + space;
     }
 
-    /**
-     * Describes what a TLB may hold after a store: the old entry, the new entry, or both. An invalid (null) entry is
-     * never in a TLB. The old entry is stale unless it differs only in bits that a report does not show.
-     */
+    /** An invalid (null) entry is never in a TLB. The old one is not stale if only bits that reports hide differ. */
     public static List<TlbEntry> describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
         TlbEntry current = new TlbEntry(describeEntry(now), /* stale= */ false);
         if (old == null) {
@@ -121,7 +95,6 @@ public final class MmuPhrases {
         return List.of(new TlbEntry(describeEntry(old), isOldStale), current);
     }
 
-    /** Whether two entries agree in everything that {@link #describeEntry} shows. */
     private static boolean agreeInShownBits(Descriptor old, Descriptor now) {
         return old.frame() == now.frame()
                 && old.table() == now.table()
@@ -133,7 +106,7 @@ public final class MmuPhrases {
                 && old.contiguous() == now.contiguous();
     }
 
-    /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */
+    /** Null stands for an invalid entry. */
     public static String describeEntry(@Nullable Descriptor entry) {
         if (entry == null) {
             return "nothing";
@@ -164,7 +137,6 @@ public final class MmuPhrases {
         return entry.writable() ? Permission.CLEAN : Permission.READ_ONLY;
     }
 
-    /** Writes a frame number or an address, as in "0x4a2". */
     public static String hex(long number) {
         return "0x" + Long.toHexString(number);
     }

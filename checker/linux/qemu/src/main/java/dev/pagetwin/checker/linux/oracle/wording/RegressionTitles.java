@@ -6,15 +6,10 @@ import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 
-/** Names a regression: a call that does worse on the patched kernel than on the kernel without the patch. */
 public final class RegressionTitles {
     private RegressionTitles() {}
 
-    /**
-     * Returns the title, such as {@code EINVAL from mremap}.
-     *
-     * @param mismatch how the call differs on the two kernels. Its {@code found()} value is the patched kernel's
-     */
+    /** A title such as {@code EINVAL from mremap}. The mismatch's {@code found()} is the patched kernel's value. */
     public static String of(Call call, Violation.Mismatch mismatch) {
         if (Compatibility.isShortRead(call, mismatch)) {
             return "short read of pagemap";
@@ -36,7 +31,7 @@ public final class RegressionTitles {
             case SIGBUS -> "spurious SIGBUS";
             case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
             case ERROR -> "failed access";
-            // Only the unpatched kernel has faulted. That counts only if a memory failure has hit the page.
+            // Only the base has faulted, which counts only if a memory failure has hit the page.
             case NONE -> "read of a poisoned page";
         };
     }

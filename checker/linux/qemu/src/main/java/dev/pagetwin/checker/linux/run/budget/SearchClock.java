@@ -4,18 +4,15 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures the time of a search, for the time limit of {@code --for}. A search with {@code --resume} first reuses
- * results that an earlier run has saved. The clock restarts whenever more results have been reused, so that only new
- * work counts.
+ * The time for {@code --for}. It restarts whenever {@code --resume} has reused more results, so that only new work
+ * counts.
  */
 public final class SearchClock {
-    /** Gives the number of steps whose results were taken from disk so far. */
     private final LongSupplier reusedSteps;
 
     private long reusedStepsAtLastReading;
     private long startNanos = System.nanoTime();
 
-    /** Starts the clock. */
     public SearchClock(LongSupplier reusedSteps) {
         this.reusedSteps = reusedSteps;
     }

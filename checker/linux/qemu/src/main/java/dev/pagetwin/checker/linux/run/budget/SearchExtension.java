@@ -6,19 +6,13 @@ import java.util.HashSet;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Decides whether a search that has used up its default budget without a new failure is extended. It is, if there are
- * signs that more work could find one: the kernels differ, changed lines have not run, only races have reached some
- * changed code, or the search still finds new paths through the patch.
- */
+/** Extends a search that has used up its default budget, if there are signs that more work could find a failure. */
 public final class SearchExtension {
-    /** The places in the changed code that racing calls have run. */
     private final Set<Integer> sitesOfRaces = new HashSet<>();
 
     /** The places in the changed code that single calls have run, without fault injection. */
     private final Set<Integer> sitesOfSingleCalls = new HashSet<>();
 
-    /** Notes which sites of the patch the races and the single calls of a job have run. */
     public void add(JobResult result) {
         result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
         result.transitions().stream()

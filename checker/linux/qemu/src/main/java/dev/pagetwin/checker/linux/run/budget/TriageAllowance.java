@@ -4,9 +4,8 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 
 /**
- * An extra budget for confirming and shrinking failures, on top of a search's default budget. Shrinking one old bug of
- * the unpatched kernel can cost as much as a whole search. If the search paid for that, a patch could pass after very
- * few tests. Both budgets are counted in steps, each the work of an average call.
+ * An extra budget in steps for judging failures. Shrinking one old bug can cost as much as a whole search, and if the
+ * search paid for that, a patch could pass after very few tests.
  */
 public final class TriageAllowance {
     private long stepsLeft;
@@ -16,10 +15,7 @@ public final class TriageAllowance {
         stepsLeft = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
     }
 
-    /**
-     * Pays for {@code steps} as far as the allowance lasts, and returns the rest, which the search has to pay. Once the
-     * run has failed, the search pays all.
-     */
+    /** Returns the steps that the search has to pay. Once the run has failed, it pays all. */
     public long payAndReturnUnpaidSteps(long steps, boolean runHasFailed) {
         long covered = runHasFailed ? 0 : Math.min(stepsLeft, steps);
         stepsLeft -= covered;

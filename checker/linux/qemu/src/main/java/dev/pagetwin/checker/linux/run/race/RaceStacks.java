@@ -16,24 +16,14 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Adds kernel stacks to the report of a bug in which two system calls race. Each stack shows where the first call was
- * preempted so that the second could run. The failing program gives that point only as a number of instructions,
- * which means nothing to a reader.
- */
+/** Adds the stack at which each racing call was preempted, since a number of instructions means nothing to a reader. */
 public final class RaceStacks {
-    /**
-     * At most this many races of a program get a stack, since each stack costs another run of the program. The last
-     * races are chosen, because they are nearest to the failure.
-     */
+    /** Each stack costs another run. The last races are chosen, because they are nearest to the failure. */
     private static final int MAX_RACES = 3;
 
     private RaceStacks() {}
 
-    /**
-     * Returns the bug with the stacks of its races added. The bug is returned unchanged if its program has no race, if
-     * it is not confirmed as a new bug, or if the user has interrupted the run.
-     */
+    /** Only a confirmed new bug gets stacks, and none after an interrupt. */
     public static Bug withStacks(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
         List<Integer> races = firstCallsOfLastRaces(finding.program());
@@ -65,10 +55,7 @@ public final class RaceStacks {
                 bug.attempts());
     }
 
-    /**
-     * For each of the program's last races, the number of its first call, counted from 1. That call races with the call
-     * after it.
-     */
+    /** The numbers count from 1. */
     private static List<Integer> firstCallsOfLastRaces(Program program) {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 0; i < program.calls().size(); i++) {

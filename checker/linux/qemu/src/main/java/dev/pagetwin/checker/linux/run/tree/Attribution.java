@@ -24,51 +24,29 @@ import java.util.Map;
 import java.util.function.BiFunction;
 
 /**
- * Finds the patch of a series that causes each failure and each behaviour change, by bisection. (A behaviour change is
- * a difference from the unpatched kernel that the specification allows.)
- *
- * <ol>
- *   <li>While the kernel is tested, {@link Blame} and {@link ChangeBlame} register a {@link CulpritQuery} for each
- *       failure or behaviour change. The <em>culprit</em> is the patch that causes it.
- *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain}
- *       builds and boots kernels from the middle of the series. Version N is the kernel with the first N patches
- *       applied. One build serves all queries with its config for which that version is worth testing.
- *   <li>The culprit is added to each test result.
- * </ol>
+ * Bisects a series for the patch that causes each failure and behaviour change. That needs further builds, so queries
+ * are only registered until the verdict is known. Version N has the first N patches, and one build serves all queries
+ * with its config.
  */
 final class Attribution {
-    /**
-     * Building kernels is slow, so results that do not fail the run get few builds. Failures are bisected first. If
-     * this many kernels have been built by then, a behaviour change gets no build of its own.
-     */
+    /** Builds are slow, so after this many, those for failures included, a behaviour change gets none of its own. */
     private static final int MAX_BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
     private final Map<TestKey, CulpritQuery> queriesByTest = new HashMap<>();
 
-    /** The notes about the bisection, which only the detailed form of the report shows. */
     private final List<KernelReport.Note> notes = new ArrayList<>();
 
     private int kernelsBuilt;
 
-    /**
-     * Identifies a test result. The name alone would be ambiguous: when a saved counterexample is replayed, all its
-     * failures get the name of its file.
-     */
+    /** The name alone would be ambiguous: all failures of a replayed counterexample get the name of its file. */
     private record TestKey(String test, String message) {
         static TestKey of(TestResult result) {
             return new TestKey(result.name(), result.message());
         }
     }
 
-    /**
-     * A test result whose culprit is sought.
-     *
-     * @param session the round of testing that found the result. Bisection builds with that round's kernel config
-     * @param symptom tests whether a kernel shows the result
-     * @param bisection the patches that are still suspected
-     * @param addCulprit adds the culprit to the test result
-     */
+    /** A result whose culprit is sought. Bisection builds with the kernel config of {@code session}. */
     record CulpritQuery(
             Session session,
             Symptom symptom,
@@ -83,15 +61,11 @@ final class Attribution {
         this.context = context;
     }
 
-    /** Registers the result with this name and message for bisection, unless it is registered already. */
     void register(String test, String message, CulpritQuery query) {
         queriesByTest.putIfAbsent(new TestKey(test, message), query);
     }
 
-    /**
-     * Bisects for each query, failures first, and returns the report with the culprits added. An interrupt or a
-     * failed build makes the answers less precise, but never changes the verdict.
-     */
+    /** An interrupt or a failed build makes the answers less precise, but never changes the verdict. */
     KernelReport bisectAndExplain(KernelReport report) {
         List<CulpritQuery> failures = new ArrayList<>();
         List<CulpritQuery> changes = new ArrayList<>();
@@ -116,10 +90,7 @@ final class Attribution {
         return report.withExplanations(this::withCulprit, notes);
     }
 
-    /**
-     * Whether to build another kernel for a query. A failure is always bisected to the end. Any other result gets a
-     * build only within {@link #MAX_BUILDS_FOR_CHANGES}, and not if coverage already points to a single patch.
-     */
+    /** A failure is always bisected to the end. A change gets no build if coverage already points to one patch. */
     private boolean deservesBuild(CulpritQuery query, boolean isFailure) {
         Bisection bisection = query.bisection();
         if (context.stop().shouldStop() || bisection.nextVersionToTest().isEmpty()) {
@@ -129,9 +100,6 @@ final class Attribution {
         return isFailure || (kernelsBuilt < MAX_BUILDS_FOR_CHANGES && !hasSingleSuspect);
     }
 
-    /**
-     * Builds the version that the {@code leading} query needs next, and tests it for all queries that can use it.
-     */
     private void testNextVersion(CulpritQuery leading, List<CulpritQuery> queries) {
         int version = leading.bisection().nextVersionToTest().orElseThrow();
         List<CulpritQuery> servedQueries = queries.stream()
@@ -156,7 +124,6 @@ final class Attribution {
         }
     }
 
-    /** Tests whether one version shows the symptom of a query, and tells the bisection. */
     private void testVersion(CulpritQuery query, int version, Runner kernel) {
         try (kernel) {
             if (!context.stop().shouldStop()) {
@@ -168,7 +135,7 @@ final class Attribution {
         }
     }
 
-    /** Marks a version as untestable, like {@code git bisect skip}, and notes the reason. */
+    /** Like {@code git bisect skip}. */
     private void skipVersion(CulpritQuery query, int version, RuntimeException cause) {
         // Ctrl-C makes any build fail, which says nothing about the patch.
         if (!context.stop().shouldStop()) {
@@ -180,7 +147,6 @@ final class Attribution {
         }
     }
 
-    /** Returns a result with its culprit, or unchanged if there is no query for it. */
     private TestResult withCulprit(TestResult test) {
         CulpritQuery query = queriesByTest.get(TestKey.of(test));
         return query == null

@@ -20,21 +20,14 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The base of a series, which is the kernel without its patches, booted under QEMU.
- *
- * <p>The base has two uses. A failure is blamed on the series only if the base does not have it. And only the base can
- * run the lines that the series deletes or rewrites, so its VM records coverage of those lines.
- */
+/** The booted base. Only it can run the lines that the series deletes, so its VM records their coverage. */
 final class BaseKernel {
     private final VmConfig vm;
     private final Runner runner;
     private final DeletedLines deletedLines;
 
-    /** The requests that the executor (pagetwin's program in the guest) could not complete at boot. */
     private final List<ExecutorError> bootErrors;
 
-    /** The kernel features that the base supports, or null until {@link #features} has detected them. */
     private @Nullable Capabilities features;
 
     private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines, List<ExecutorError> bootErrors) {
@@ -44,7 +37,7 @@ final class BaseKernel {
         this.bootErrors = bootErrors;
     }
 
-    /** Boots the base. Returns null if it does not build or boot, and the summary then says so. */
+    /** Returns null if the base does not build or boot, and the summary then says so. */
     static @Nullable BaseKernel boot(Session session, PatchCoverage coverage, Guests guests) {
         BuiltSeries kernels = session.kernels();
         Build build = kernels.base();
@@ -60,8 +53,7 @@ final class BaseKernel {
         session.context().progress().at("booting the base", /* steps= */ 0, /* max= */ 0);
         Runner runner = guests.runner(vm);
         try {
-            // The base may reject a sysfs or sysctl setting from --set, for example one that the series introduces. The
-            // base then runs without that setting.
+            // The base may reject a --set, such as one that the series introduces. It then runs without that setting.
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) ->
                     session.summary().note(Topic.BASE, "runs without --set " + setting + ": " + error));
@@ -95,11 +87,7 @@ final class BaseKernel {
         return deletedLines;
     }
 
-    /**
-     * Returns the kernel features that the base supports. The first call detects them by running small test programs,
-     * the <em>probes</em>. If a probe crashes the base, the verdict becomes INCONCLUSIVE, and {@code patched}, the
-     * features of the patched kernel, are returned instead.
-     */
+    /** If a probe crashes the base, the verdict becomes INCONCLUSIVE, and {@code patched} is returned instead. */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
         if (probed == null) {
@@ -110,8 +98,8 @@ final class BaseKernel {
     }
 
     private Capabilities probe(Capabilities patched, KernelSummary summary) {
-        // Probe with a separate runner, so that deleted lines which only a probe runs do not count as covered. Closing
-        // the main runner just frees its booted VMs for the new runner. The main runner stays usable.
+        // A separate runner, so that deleted lines which only a probe runs do not count as covered. Closing the main
+        // runner only frees its VMs.
         runner.close();
         try (Runner prober = new Runner(runner.image())) {
             return FeatureProbe.features(prober);

@@ -15,14 +15,10 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The two kernels of a patch series, as {@link SeriesBuild} has built them: the base (without the patches) and the
- * patched kernel. Its methods map changed lines to instructions, and stack traces to source lines.
+ * The two kernels of a patch series.
  *
- * @param target the user's options, and the compilers and other tools
- * @param builder has built these kernels, and can compile debug information for gdb
  * @param base null if there is no patch, or the base does not build
- * @param sourceLookup finds the source files and lines for stack traces of the patched kernel
- * @param coverages caches the results of {@link #coverage}, since reading a kernel's debug information takes seconds
+ * @param coverages a cache, since reading a kernel's debug information takes seconds
  */
 record BuiltSeries(
         LinuxTarget target,
@@ -45,10 +41,8 @@ record BuiltSeries(
                 new HashMap<>());
     }
 
-    /** The key of a cached coverage map: a series, and the kernel that has it applied. */
     record Changes(Series series, Build build) {}
 
-    /** Maps the changed lines to instructions of the patched kernel. */
     PatchCoverage coverage() {
         return coverage(series, patched);
     }
@@ -67,15 +61,11 @@ record BuiltSeries(
                         target.request().settingsAndBootParameters()));
     }
 
-    /**
-     * Adds source files and line numbers to the stack traces in a result of the patched kernel. A failure that is known
-     * to occur without the series is returned unchanged.
-     */
+    /** A failure that is known to occur without the series is returned unchanged. */
     TestResult withSourceLines(TestResult test) {
         return test.isKnownFailure() ? test : test.withDetail(sourceLookup.withSourceLines(test.detail()));
     }
 
-    /** Whether lockdep checks the order of locks in the patched kernel. */
     boolean hasLockdep() {
         return Directories.readLatin1(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
     }
@@ -90,7 +80,6 @@ record BuiltSeries(
         return series.changes().stream().map(Series.FileChange::path).toList();
     }
 
-    /** The base if it was built, and otherwise the patched kernel. */
     @Override
     public Build baseOrPatched() {
         return Objects.requireNonNullElse(base, patched);

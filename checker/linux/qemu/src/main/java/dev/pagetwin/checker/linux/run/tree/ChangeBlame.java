@@ -20,18 +20,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/**
- * Has {@link Attribution} bisect a patch series, to find the patch that causes a behaviour change. A behaviour change
- * is a difference between the patched and the unpatched kernel that the specification allows.
- *
- * <p>Each change comes with an example program that shows it. To save kernel builds, this class tells the bisection
- * which patches have lines that this program runs.
- */
+/** Registers behaviour changes for bisection. To save builds, it hints at the patches whose lines the example runs. */
 record ChangeBlame(KernelPair pair) {
-    /**
-     * Registers a change for bisection. The returned supplier names the patch that causes the change. Call it only
-     * after {@link Attribution} has bisected.
-     */
+    /** The supplier names the patch. Call it only after {@link Attribution} has bisected. */
     Supplier<String> registerForBisection(Change change) {
         Session session = pair.session();
         Hint hint = session.series().patches().size() == 1 ? Hint.NONE : likelyPatches(change);
@@ -45,19 +36,13 @@ record ChangeBlame(KernelPair pair) {
         return () -> bisection.culprit().text();
     }
 
-    /**
-     * Finds the patches whose lines run in the last call of the example program. That call is the likeliest cause,
-     * because the example is the shortest program that shows the change. If the call runs no changed line, the whole
-     * program is considered.
-     */
+    /** The last call is the likeliest cause, because the example is the shortest program that shows the change. */
     private Hint likelyPatches(Change change) {
         Program example = change.program();
-        // Calls are numbered from 1.
         int lastCall = example.calls().size();
         // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
-            // Run all calls but the last, and pause. Then resume, and record the instructions of the last call.
             Program beforeLastCall = ProgramSlice.through(example, lastCall - 1);
             boolean hasReachedLastCall = runner.pauseAfter(beforeLastCall).isPaused();
             if (hasReachedLastCall) {
@@ -82,7 +67,6 @@ record ChangeBlame(KernelPair pair) {
         }
     }
 
-    /** The numbers of the patches that have a line among the executed instructions. */
     private Set<Integer> patchesOf(BitSet executed) {
         return pair.coverage()
                 .measureLinesOnly(executed)

@@ -28,23 +28,13 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Measures which changed lines of a patch series have run. Only {@code linux check} takes step 2 below.
- *
- * <p>The coverage of added lines is already known from the first search for failures, which ran test programs on the
- * patched kernel. A deleted line exists only in the base, the kernel without the series. Covering the deleted lines
- * takes up to two more steps:
- *
- * <ol>
- *   <li>{@link #runSamplesOnBase} runs a sample of the first search's programs on the base.
- *   <li>If too few deleted lines have run even then, {@link #searchDeletedLines} searches the base for system calls
- *       that reach the remaining lines.
- * </ol>
+ * Measures which changed lines have run. Deleted lines exist only in the base, so samples of the search's programs run
+ * there, and {@code linux check} may search the base for the rest.
  */
 record CoverageStage(KernelPair pair) {
     /** Two searches share the budget for deleted lines: {@link #searchBase} and {@link #searchPatched}. */
     private static final int SEARCHES_SHARING_BUDGET = 2;
 
-    /** The coverage of added and deleted lines. */
     CoverageReport measure(SeriesResults results) {
         CoverageReport added = pair.coverage().measure(results.ranOnPatched());
         BaseKernel base = pair.base();
@@ -53,16 +43,14 @@ record CoverageStage(KernelPair pair) {
                 : base.deletedLines().mergeInto(added, results.ranOnBase());
     }
 
-    /** Runs the sample programs of the searches on the base, until each deleted line has run or no program is left. */
     SeriesResults runSamplesOnBase(SeriesResults results) {
         BaseKernel base = pair.base();
         if (base == null) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // A runner remembers all code that it has run. The base's runner has skipped the programs whose results were
-        // cached, so what it remembers depends on the cache. The report must not, so measure with a fresh runner.
-        // Closing the old runner frees its booted VMs for the fresh runner.
+        // A fresh runner, because what the base's runner has covered depends on the cache, and the report must not.
+        // Closing the old one frees its VMs.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
@@ -78,11 +66,8 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * Tries to cover the deleted lines that have not run yet. Does nothing unless the coverage is too low for a PASS,
-     * and covering these lines would make it high enough.
-     *
-     * <p>{@link #searchBase} finds calls that reach the lines on the base. {@link #searchPatched} then makes the same
-     * calls on the patched kernel, because only that tests whether deleting the lines has broken anything.
+     * Searches only if that could turn the verdict. The calls that reach the lines on the base then run on the patched
+     * kernel, because only that tests whether deleting them has broken anything.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
@@ -105,7 +90,6 @@ record CoverageStage(KernelPair pair) {
         return results.plus(searchPatched(callsReachingDeletedLines, results, budgets));
     }
 
-    /** Whether the coverage is too low now, and would be high enough if these instructions of the base ran too. */
     private boolean couldChangeVerdict(BitSet deletedCode, SeriesResults earlier) {
         return !deletedCode.isEmpty()
                 && !hasEnoughCoverage(earlier)
@@ -113,11 +97,8 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * Searches the base for calls that run the {@code wanted} instructions.
-     *
-     * <p>{@link KernelSearch} can only aim at the changed code of a patched kernel. So this method pretends that the
-     * base is a patched kernel, whose patch changes the wanted instructions. The search then compares the base with
-     * itself, and so none of the base's bugs counts as new.
+     * {@link KernelSearch} can only aim at changed code, so this pretends that a patch changes the {@code wanted}
+     * instructions. The base is compared with itself, so none of its bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
         Budget budget = budgets.forSearchOfUnreachedCode(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
@@ -151,10 +132,7 @@ record CoverageStage(KernelPair pair) {
         }
     }
 
-    /**
-     * Searches the patched kernel, starting with {@code calls}. Of that search's test results, returns only the new
-     * failures, the inconclusive results, and the differences in behaviour from the base.
-     */
+    /** Returns only new failures, inconclusive results and behaviour changes. */
     private SeriesResults searchPatched(List<State> calls, SeriesResults earlier, Budgets budgets) {
         Budget budget = budgets.forSearchFromKnownCalls(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
         Session furtherSession = pair.session().forFurtherSearch("for deleted lines", budget);
@@ -169,12 +147,11 @@ record CoverageStage(KernelPair pair) {
         return results.withTests(testsToKeep);
     }
 
-    /** Whether enough changed lines have run for {@code --fail-under}. */
     private boolean hasEnoughCoverage(SeriesResults results) {
         return VerdictTable.passes(new LineCoverage(pair.session().request().coverageGate(), measure(results)));
     }
 
-    /** Groups the programs by the boot settings that they need, since each change of these settings may cost a boot. */
+    /** Each change of the boot settings may cost a boot. */
     private static List<Program> sortByBootSettings(List<Program> programs) {
         return programs.stream()
                 .distinct()
@@ -183,7 +160,6 @@ record CoverageStage(KernelPair pair) {
                 .toList();
     }
 
-    /** Lets {@link DeletedLines} run programs on the base. */
     private record RunningBase(Runner runner) implements DeletedLines.Base {
         @Override
         public void boot(BitSet executed) {

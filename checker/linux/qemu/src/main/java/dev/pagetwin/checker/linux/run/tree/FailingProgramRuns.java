@@ -14,19 +14,9 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.function.Function;
 
-/**
- * Runs a failing test program again on both kernels, to collect what {@link Blame} reports about it: the changed lines
- * that it runs, and a reproducer in C. The guests of the session must still be booted.
- *
- * @param base the kernel without the series
- */
+/** Runs a failing program again on both kernels, for {@link Blame}. The session's guests must still be booted. */
 record FailingProgramRuns(KernelPair pair, BaseKernel base) {
-    /**
-     * Returns the changed lines that some programs run. The added lines are measured on the patched kernel, and the
-     * deleted lines on the base.
-     *
-     * @param programs runs the programs on a kernel, and returns the instructions that they executed
-     */
+    /** Added lines are measured on the patched kernel, and deleted lines on the base. */
     CoverageReport changedLinesOf(Function<Runner, BitSet> programs) {
         CoverageReport added = pair.coverage().measureLinesOnly(instructionsOf(programs, pair.patched()));
         return base.deletedLines().isEmpty()
@@ -34,7 +24,7 @@ record FailingProgramRuns(KernelPair pair, BaseKernel base) {
                 : base.deletedLines().mergeInto(added, instructionsOf(programs, base.runner()));
     }
 
-    /** Returns the instructions that the programs run on one kernel, or none if its guest fails. */
+    /** None if the guest fails. */
     private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
         try {
             return programs.apply(runner);
@@ -43,7 +33,6 @@ record FailingProgramRuns(KernelPair pair, BaseKernel base) {
         }
     }
 
-    /** Makes a C program that shows a failure, and tests it on both kernels. */
     Reproducers.Reproducer makeReproducer(KernelCex cex, KernelRun run) {
         Session session = pair.session();
         RunContext context = session.context();

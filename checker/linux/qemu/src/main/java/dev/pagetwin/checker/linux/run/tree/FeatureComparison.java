@@ -13,12 +13,9 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Compares the features of the patched kernel with those of its base, the kernel without the series. A feature, such as
- * zswap, is detected by a <em>probe</em>, a small program that uses it. {@link Blame} reports the differences.
- */
+/** Compares the features of the patched kernel with those of its base. */
 record FeatureComparison(KernelPair pair) {
-    /** A result for each feature in which the two kernels differ. A new feature counts only if its probe completes. */
+    /** A new feature counts only if its probe completes. */
     List<TestResult> differences(Capabilities patchedFeatures) {
         List<TestResult> results = new ArrayList<>();
         for (Evidence difference : ComparisonEvidence.ofFeatures(pair.baseFeatures(patchedFeatures), patchedFeatures)) {
@@ -31,7 +28,6 @@ record FeatureComparison(KernelPair pair) {
         return List.copyOf(results);
     }
 
-    /** Whether the patched kernel really has a feature that seems new. Its probe must run to its end and pass. */
     private boolean probeCompletes(Feature feature, Capabilities patchedFeatures) {
         try (Runner prober = new Runner(pair.patched().image())) {
             // Release the booted guests, so that the new runner can reuse them.

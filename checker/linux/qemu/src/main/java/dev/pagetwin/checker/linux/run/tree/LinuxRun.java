@@ -25,16 +25,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Runs the commands {@code check}, {@code run}, {@code explore}, {@code replay} and {@code shrink} on the kernels that
- * {@link SeriesUnderTest} has built from a source tree. Each command distinguishes two cases:
- *
- * <ul>
- *   <li>With a patch series, a {@link KernelPair} tests the patched kernel against its base, the kernel without the
- *       series. The report says which changed lines have run, and which patch causes each failure. The command
- *       {@code check} has further stages, which are in {@link SeriesCheck}. {@code shrink} only shrinks a failure and
- *       tries it on the base.
- *   <li>Without patches there is no base, and the command runs on the one kernel.
- * </ul>
+ * Runs the commands on the kernels of a source tree: on a {@link KernelPair} with a series, and otherwise on one
+ * kernel.
  */
 final class LinuxRun {
 
@@ -46,9 +38,6 @@ final class LinuxRun {
     private final KernelSummary summary;
     private final Guests guests;
 
-    /**
-     * The failures that {@link ModelStage} has found before the build, by running changed C files in the Java model.
-     */
     private final List<TestResult> modelFailures;
 
     LinuxRun(Session session, Guests guests, List<TestResult> modelFailures) {
@@ -59,7 +48,6 @@ final class LinuxRun {
         this.guests = guests;
     }
 
-    /** Runs the user's tests, and searches for failures in the changed code. */
     KernelReport check(UserTests tests) {
         if (!hasSeries()) {
             return runWithoutSeries(
@@ -75,7 +63,6 @@ final class LinuxRun {
         return check.run(tests, guests);
     }
 
-    /** Runs the user's tests, and nothing else. */
     KernelReport run(UserTests tests) {
         if (!hasSeries()) {
             return runWithoutSeries(
@@ -90,14 +77,13 @@ final class LinuxRun {
         });
     }
 
-    /** Drops the coverage of the small programs that detected the kernel's features. They are not the user's tests. */
+    /** The feature probes are not the user's tests, so their coverage is dropped. */
     private static void forgetCoverageSinceBoot(KernelRun run) {
         BitSet ranInBoot = run.runner().vm().bootTrace().coverage();
         BitSet ranSoFar = run.runner().coverage();
         ranSoFar.and(ranInBoot);
     }
 
-    /** Runs the command {@code explore}: a single search for failures, with the options in {@code request}. */
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
             return runWithoutSeries(
@@ -107,7 +93,6 @@ final class LinuxRun {
         return runWithSeries(pair, run -> pair.explore(run, request));
     }
 
-    /** Runs saved counterexamples again. */
     KernelReport replay(List<KernelInput> inputs, DebugRequest debug) {
         Consumer<KernelRun> command = run -> {
             new KernelReplay(run)
@@ -119,7 +104,6 @@ final class LinuxRun {
                 : runWithoutSeries(command, NO_PASS_MESSAGE);
     }
 
-    /** Reduces a failing program to fewer calls. */
     KernelReport shrink(KernelInput.Calls input, Path file) {
         VmConfig vm = session.vm(kernels.patched());
         BaseKernel base = hasSeries() ? BaseKernel.boot(session, readCoverage(), guests) : null;
@@ -131,21 +115,17 @@ final class LinuxRun {
         return !kernels.series().patches().isEmpty();
     }
 
-    /** Finds the instructions of each changed line, from the patched kernel's debug information. */
     private PatchCoverage readCoverage() {
         session.context().progress().at("reading line numbers", /* steps= */ 0, /* max= */ 0);
         return kernels.coverage();
     }
 
-    /**
-     * Runs a command on the patched kernel of a series, and makes the report. Unlike {@link #check}, this starts no
-     * further searches, for deleted lines or with lockdep.
-     */
+    /** Unlike {@link #check}, this starts no further searches, for deleted lines or with lockdep. */
     private KernelReport runWithSeries(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
         SeriesResults results = pair.runAndExplainFailures(command);
-        // Only the base has the deleted lines. Cover them by running a sample of the command's programs there.
+        // Only the base has the deleted lines, so run a sample of the command's programs there.
         results = coverageStage.runSamplesOnBase(results);
         results = results.plusTests(modelFailures);
         new LockdepStage(session).reportSkipped(results, "this command needs --lockdep for that");
@@ -153,7 +133,6 @@ final class LinuxRun {
                 .report(results.tests(), coverageStage.measure(results), SeriesReporter.PASSED);
     }
 
-    /** Runs a command on a tree that has no patches, and reports. {@code passMessage} is the message of a PASS. */
     private KernelReport runWithoutSeries(Consumer<KernelRun> command, String passMessage) {
         new SeriesReporter(session).writeLcov(CoverageReport.EMPTY);
         VmConfig vm = session.vm(kernels.patched());
@@ -163,7 +142,7 @@ final class LinuxRun {
         return summary.report(withLineNumbers, session.context(), passMessage);
     }
 
-    /** Searches a tree that has no patches. There is no changed code to aim at, so all inputs for that are empty. */
+    /** There is no changed code to aim at, so all inputs for that are empty. */
     private void searchWithoutSeries(KernelRun run) {
         new KernelSearch(run)
                 .check(new KernelSearch.TreeInputs(
@@ -176,7 +155,6 @@ final class LinuxRun {
                         /* changedSourceFunctions= */ Set.of()));
     }
 
-    /** Tells the user's tests about the kernel that they run on, for a tree without patches. */
     private UserTests.TreeContext treeContextWithoutSeries(KernelRun run) {
         return new UserTests.TreeContext(kernels, /* coverage= */ null, run.ranOnBase());
     }

@@ -23,33 +23,15 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * What {@code pagetwin linux} tests when it is given {@code --tree}: a kernel source tree and a patch series. The
- * kernel is built with and without the series, and the two builds are compared. This record holds the options.
- * {@link SeriesUnderTest} does the builds, and {@link LinuxRun} the tests.
- *
- * @param setup provides QEMU and the compilers
- * @param counterexampleFiles the saved failing programs that {@code linux check} replays as part of its search
- * @param model tests some changed C files without a kernel build, by running them in pagetwin's Java model of Linux
- */
+/** What {@code --tree} tests: a kernel source tree and a patch series. */
 public record LinuxTarget(
         Request request, Setup setup, SearchSettings search, List<Path> counterexampleFiles, ModelCheck model)
         implements WholeKernel {
     /**
-     * The user's options.
-     *
      * @param patch the argument of {@code --patch}, or null to test the tree's uncommitted changes
      * @param config the file of {@code --config}, or null for the default config
-     * @param debug the kernel's debug options, such as lockdep, for all builds
-     * @param addLockdep whether a series that changes locking gets a second check with lockdep, if the builds lack
-     *     it
-     * @param append further parameters for the kernel's command line
-     * @param settings the sysfs and sysctl files to write, from {@code --set}
-     * @param replayOptions the options that select this kernel, for the replay command that a report prints
+     * @param addLockdep whether a series that changes locking gets a second check with lockdep
      * @param failUnder the percentage of the changed lines that must run
-     * @param lcov the file that gets the coverage, or null
-     * @param noFunctionalChange whether any difference in behaviour from the unpatched kernel is a failure, even a
-     *     difference that the specification allows
      */
     public record Request(
             Path tree,
@@ -69,16 +51,12 @@ public record LinuxTarget(
             return new CoverageGate(failUnder);
         }
 
-        /** The file paths of {@code --set}, and the parameters of {@code --append}. */
         List<String> settingsAndBootParameters() {
             return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+")))
                     .toList();
         }
 
-        /**
-         * Returns a copy that builds kernels with lockdep. The copy turns {@code noFunctionalChange} off, since the run
-         * without lockdep has already reported any difference in behaviour.
-         */
+        /** Turns {@code noFunctionalChange} off, since the run without lockdep has already reported any change. */
         private Request withLockdep() {
             return new Request(
                     tree,
@@ -97,7 +75,6 @@ public record LinuxTarget(
         }
     }
 
-    /** The same tree and series, built with lockdep. */
     LinuxTarget withLockdep() {
         return new LinuxTarget(request.withLockdep(), setup, search, counterexampleFiles, model);
     }
@@ -146,7 +123,6 @@ public record LinuxTarget(
         return buildAndRun(context, run -> run.shrink(calls, file).resultWithCompleteNotes());
     }
 
-    /** Returns the path of a counterexample, after checking that it and the patch are not both standard input. */
     private Path requireNotBothFromStdin(Path file) {
         if (file.toString().equals("-") && "-".equals(request.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the counterexample");
@@ -154,7 +130,6 @@ public record LinuxTarget(
         return file;
     }
 
-    /** Builds the kernels, runs a command that needs none of the user's own tests, and shuts the VMs down. */
     private RunResult buildAndRun(RunContext context, Function<LinuxRun, RunResult> command) {
         try (SeriesUnderTest series = new SeriesUnderTest(this)) {
             return series.prepareAndRun(UserTests.NONE, context, (linuxRun, _) -> command.apply(linuxRun));

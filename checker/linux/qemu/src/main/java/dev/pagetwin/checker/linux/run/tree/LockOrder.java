@@ -15,21 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs many test programs in one boot, so that lockdep can find lock inversions between them.
- *
- * <p>Lockdep reports an inversion only after it has seen both orders. pagetwin's ordinary search restores a snapshot of
- * the guest before each program, which makes lockdep forget. So this class runs a sequence of programs with no restore
- * in between. First come the feature probes: small programs that each try out one kernel feature, and together take
- * many kinds of locks. Then come the programs that run code which the patch changes.
+ * Runs the feature probes, which take many kinds of locks, and then programs that reach the patch, in one boot. Lockdep
+ * must see both orders of an inversion, and the ordinary search's snapshots make it forget.
  */
 final class LockOrder {
-    /** At most this many of the system calls that run changed code get a program in the sequence. */
     private static final int MAX_SAMPLES = 100;
 
-    /**
-     * The default boot settings. Each program states the settings that it needs in a setup call. All programs of the
-     * sequence share one boot, so those that need other settings are left out.
-     */
+    /** All programs share one boot, so those that need other boot settings are left out. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final KernelRun run;
@@ -40,12 +32,7 @@ final class LockOrder {
         this.runner = run.runner();
     }
 
-    /**
-     * Runs the sequence, and reports the kernel's warnings and crashes. Stops at the first that is not a known bug.
-     *
-     * @param callsReachingPatch the system calls that run changed code. Each is given as a {@link State}, which lists
-     *     the calls that lead up to it and ends with the call itself
-     */
+    /** Stops at the first warning or crash that is not a known bug. */
     void check(List<State> callsReachingPatch) {
         List<Program> programs = programs(callsReachingPatch);
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
@@ -69,17 +56,13 @@ final class LockOrder {
             if (bug != null && !bug.isKnown()) {
                 break;
             }
-            // Lockdep turns itself off after a report. So restore the guest, and repeat the programs that have passed.
-            // run() needs a last program, which is empty here.
+            // Lockdep turns itself off after a report, so restore the guest and repeat the programs that have passed.
             runner.run(sinceBoot, new Program(DEFAULT_SETUP, List.of()), /* profile= */ false);
         }
         bugs.all().forEach(bug -> run.reportBug(bug, "lockdep"));
     }
 
-    /**
-     * Returns the feature probes, and programs for the first calls that reach the patch. Such a program ends by
-     * swapping the pages out and reading them back, since the swapping may be what runs the changed code.
-     */
+    /** A call's program ends by swapping the pages out and in, since that may be what runs the changed code. */
     private List<Program> programs(List<State> callsReachingPatch) {
         List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));
         for (State stateAfterCall : callsReachingPatch.subList(0, Math.min(callsReachingPatch.size(), MAX_SAMPLES))) {
@@ -93,9 +76,8 @@ final class LockOrder {
     }
 
     /**
-     * Returns the earlier programs that must run for {@code failing} to fail. Usually a single earlier program has
-     * taken the locks in the opposite order, so each earlier program is tried alone. If no single program suffices, the
-     * whole list is returned, since finding a smaller subset would take far more runs.
+     * Usually one earlier program has taken the locks in the opposite order. If none suffices alone, returns them all,
+     * since finding a subset would take far more runs.
      */
     private List<Program> earlierProgramsNeededBy(Program failing, List<Program> earlier) {
         for (Program program : earlier) {

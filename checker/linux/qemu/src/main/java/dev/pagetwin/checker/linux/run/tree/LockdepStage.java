@@ -22,23 +22,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The stage of {@code linux check} that tests a patch series with lockdep, if the series changes locking (see
- * {@link LockChange}).
- *
- * <p>Lockdep makes a kernel several times slower, so the first search for failures runs without it. If that search has
- * not failed the run, this stage builds the patched kernel and its base (the kernel without the series) again with
- * lockdep, and runs the {@link LockdepTests} on them.
+ * Builds and tests both kernels again with lockdep, if the series changes locking. Lockdep makes a kernel several times
+ * slower, so the first search runs without it.
  */
 final class LockdepStage {
-    /** The share of the remaining progress bar that the two builds take. */
     private static final double BUILD_PROGRESS = 0.5;
 
-    /** Labels this stage in the progress line and in the report. */
     private static final String STAGE_LABEL = "with lockdep";
 
     private final Session session;
 
-    /** The first locking call that the series changes. Null if there is none, or if the kernel has lockdep anyway. */
+    /** Null if the series changes no locking call, or if the kernel has lockdep anyway. */
     private final @Nullable LockChange lockChange;
 
     LockdepStage(Session session) {
@@ -48,15 +42,10 @@ final class LockdepStage {
                 : LockChange.firstIn(session.series().changes());
     }
 
-    /** Whether the series needs this stage, and the user has not turned it off. */
     boolean isPlanned() {
         return lockChange != null && session.request().addLockdep();
     }
 
-    /**
-     * Tells the user that lock order was not checked. Does nothing unless the series changes locking and can still
-     * pass.
-     */
     void reportSkipped(SeriesResults results, String reason) {
         if (lockChange != null && session.canStillPass(results)) {
             session.summary().note(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
@@ -64,11 +53,7 @@ final class LockdepStage {
         }
     }
 
-    /**
-     * Builds and tests both kernels with lockdep. Returns {@code earlier} plus new failures and inconclusive results.
-     *
-     * @param coverageWithoutLockdep the changed lines that have run without lockdep
-     */
+    /** Returns {@code earlier} plus new failures and inconclusive results. */
     SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
         if (lockChange == null) {
             return earlier;
@@ -89,7 +74,7 @@ final class LockdepStage {
         }
     }
 
-    /** Returns new failures and inconclusive results. A broken base gives none, since the series is not to blame. */
+    /** A broken base gives no results, since the series is not to blame. */
     private List<TestResult> buildAndTest(
             SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
         Budget budget = budgets.forSearchFromKnownCalls(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
@@ -110,7 +95,7 @@ final class LockdepStage {
             Build patched = builder.build(series, series.patched());
             BuiltSeries kernels = new BuiltSeries(target, series, builder, base, patched);
 
-            // This boots only the base. The patched kernel boots for the tests.
+            // This boots only the base.
             KernelPair pair = KernelPair.boot(buildSession.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
                 reportSkipped(earlier, "the base does not boot with it");
@@ -128,7 +113,6 @@ final class LockdepStage {
         }
     }
 
-    /** Runs the {@link LockdepTests}. Of the test results, keeps only new failures and inconclusive results. */
     private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
         if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;
@@ -144,7 +128,6 @@ final class LockdepStage {
                 .toList());
     }
 
-    /** Says how much of the patch has run with lockdep, and whether that is less than without it. */
     private void reportCoverage(CoverageReport withLockdep, CoverageReport without) {
         session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
         long uncheckedLines = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);

@@ -8,9 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Tests the changed C files of a series on pagetwin's Java model of memory management, for {@link ModelStage}. This
- * needs no kernel build. It also finds bugs of {@code contpte.c} that a guest misses, since QEMU ignores
- * {@code PTE_CONT}.
+ * Tests changed C files on the Java model. That needs no kernel build, and finds bugs of {@code contpte.c} that a guest
+ * misses, since QEMU ignores {@code PTE_CONT}.
  */
 public interface ModelCheck {
     /** The name of the INCONCLUSIVE result for failures that can be neither blamed on the series nor excused. */
@@ -20,7 +19,7 @@ public interface ModelCheck {
     List<String> affectedFiles(Path tree, Series series);
 
     /**
-     * Tests one of the {@link #affectedFiles}. Failures that the base has too are known, and the summary says what ran.
+     * Failures that the base has too are known, and the summary says what ran.
      *
      * @throws Unsupported if the file cannot be run here, with the reason in its first line
      */

@@ -14,12 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The first stage of {@code linux check} on a patch series. Some kernel C files, such as {@code contpte.c}, can run
- * inside pagetwin's Java model of memory management, without a kernel build. This stage has {@link ModelCheck} test
- * each such file that the series affects.
- *
- * <p>Only a new or unconfirmed failure changes the verdict. If a file could not run, or ran only partly, a caveat next
- * to the verdict says so.
+ * The first stage of {@code linux check}: runs {@link ModelCheck}. Only a new or unconfirmed failure changes the
+ * verdict.
  */
 record ModelStage(ModelCheck model, KernelSummary summary) {
     /** Returns the new and the unconfirmed failures. */
@@ -55,7 +51,6 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         }
     }
 
-    /** Adds notes to the summary: what was tested in a file, and its known failures and inconclusive results. */
     private void describe(String file, RunResult result) {
         result.summary().forEach(line -> summary.note(Topic.MODEL, line));
         for (TestResult test : result.tests()) {

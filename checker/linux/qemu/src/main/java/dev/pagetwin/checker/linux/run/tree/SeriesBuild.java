@@ -19,21 +19,13 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Builds the two kernels of a patch series for {@link SeriesUnderTest}: the base (without the patches) and the patched
- * kernel. It also adds notes on the build to the summary, for example on new compiler warnings, or on a patch in the
- * middle of the series after which the tree does not compile. These notes do not change the verdict.
- */
+/** Builds the two kernels of a series. Its notes, as on new warnings, do not change the verdict. */
 record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, KernelSummary summary) {
-    /** The share of the remaining progress bar that the first kernel build takes. */
     private static final double FIRST_BUILD_PROGRESS = 0.3;
 
-    /** The share of the remaining progress bar that the patched kernel's build takes once the base is built. */
     private static final double SECOND_BUILD_PROGRESS = 0.2;
 
     /**
-     * Builds both kernels, or only one if the series has no patches.
-     *
      * @throws BadInput if the patched kernel does not build, except as below
      * @throws Unsupported if the compiler rejects both kernels, or a build is stopped or fails because of the host
      */
@@ -62,10 +54,7 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         summary.note(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
     }
 
-    /**
-     * Builds the patched kernel although the base does not build, since the series may repair the error. The builder
-     * first compiles the files that failed in the base, so if they still fail, that takes only seconds.
-     */
+    /** The series may repair the base's error. The files that failed are compiled first, so a repeat takes seconds. */
     private Build buildDespiteBrokenBase(BadInput baseError) {
         try {
             return builder.build(series, series.patched());
@@ -73,15 +62,13 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
             if (!(baseError instanceof CompileError baseCompileError)) {
                 throw e;
             }
-            // The compiler has rejected both kernels, so the series is not to blame, and the run is inconclusive. The
-            // error with the series is shown only if it differs from the base's error.
+            // The compiler has rejected both kernels, so the series is not to blame.
             throw new Unsupported("INCONCLUSIVE: the tree does not build without the series either\n"
                     + baseCompileError.getMessage()
                     + (e.output().equals(baseCompileError.output()) ? "" : "\nwith the series, " + e.getMessage()));
         }
     }
 
-    /** Adds the notes on the finished builds to the summary, and returns the kernels. */
     private BuiltSeries finish(@Nullable Build base, Build patched) {
         if (base != null) {
             builder.middlePatches(series, base, patched).forEach(this::reportMiddlePatch);
@@ -100,7 +87,6 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         return new BuiltSeries(target, series, builder, base, patched);
     }
 
-    /** Tells the summary whether the tree compiles after a patch in the middle of the series. */
     private void reportMiddlePatch(MiddlePatch patch) {
         String number = "patch " + patch.number() + "/" + series.patches().size();
         String name = number + " " + series.patches().get(patch.number() - 1).subject();
@@ -120,10 +106,7 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         }
     }
 
-    /**
-     * The terminal gets only the first error, or all output if no line has an error. The other lines become detail
-     * notes, which only the complete report shows.
-     */
+    /** The terminal gets only the first error, or all output if no line has an error. */
     private void reportCompilerOutput(Topic topic, List<String> output) {
         String firstError = output.stream()
                 .filter(line -> line.contains("error: "))
@@ -138,7 +121,6 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         }
     }
 
-    /** Describes the configuration in one line, such as "default, built with clang". */
     private String describeConfig(Build patched) {
         LinuxTarget.Request request = target.request();
         StringBuilder config = new StringBuilder(Objects.toString(request.config(), "default"));

@@ -9,16 +9,10 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The test results and the coverage that have been collected so far for a patch series. Each stage of testing takes
- * this value, and returns a copy with its own results added. "The base" is the kernel without the series.
+ * The results and coverage of a series so far. Each stage returns a copy, and never modifies the bit sets.
  *
- * @param ranOnPatched the instructions that the patched kernel has run; never modified
- * @param ranOnBase the instructions that the base has run; never modified
- * @param samplePrograms a sample of the test programs: those that show a regression, and a few for each path through
- *     the changed code. They later run on the base, to cover the lines that the series deletes
- * @param callsReachingPatch the calls that reached the patch and did something new; another search can start from them.
- *     Each is a {@link State}, which lists the calls that lead up to it and ends with the call itself
- * @param baseFailures the failures that the base has shown
+ * @param samplePrograms to run later on the base, for the coverage of deleted lines
+ * @param callsReachingPatch each as the {@link State} after it; another search can start from them
  */
 record SeriesResults(
         List<TestResult> tests,
@@ -58,7 +52,6 @@ record SeriesResults(
                 tests, ranOnPatched, union(ranOnBase, more), samplePrograms, callsReachingPatch, baseFailures);
     }
 
-    /** The results that can change the verdict: new failures and inconclusive results. */
     List<TestResult> newFailuresAndInconclusiveTests() {
         return tests.stream()
                 .filter(test -> test.isNewFailure() || test.isInconclusive())

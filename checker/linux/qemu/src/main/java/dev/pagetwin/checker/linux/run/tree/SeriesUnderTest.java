@@ -27,11 +27,8 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prepares a kernel source tree for testing. It reads and applies the patch series, compiles the user's test programs,
- * and builds the kernel with and without the series. Then it hands the kernels to a {@link LinuxRun}, which tests them.
- *
- * <p>The kernels and their QEMU guests are kept until {@link #close}, so that {@code run --watch} can run tests again
- * quickly. Once the series has been built, later changes of the tree are ignored.
+ * Applies a series to a tree, and builds its kernels and the user's programs. Kernels and guests are kept until
+ * {@link #close}, so that {@code run --watch} is quick. Later changes of the tree are ignored.
  */
 final class SeriesUnderTest implements OpenKernel {
     /** A report that has a failure never prints its message for a PASS. */
@@ -42,10 +39,7 @@ final class SeriesUnderTest implements OpenKernel {
     /** The notes of the build, which each report repeats. */
     private KernelSummary buildNotes = new KernelSummary();
 
-    /**
-     * The built kernels, or null until a build has succeeded. Their {@link KernelBuilder} stays open until
-     * {@link #close}, which protects them from being deleted from the build cache.
-     */
+    /** Null until a build has succeeded. Their open {@link KernelBuilder} protects them in the build cache. */
     private @Nullable BuiltSeries kernels;
 
     SeriesUnderTest(LinuxTarget target) {
@@ -53,8 +47,6 @@ final class SeriesUnderTest implements OpenKernel {
     }
 
     /**
-     * Runs the user's tests, and no others. If there is a series, they may also run on the base, for comparison.
-     *
      * @throws BadInput if the series cannot be read or built, or {@code --no-functional-change} has no patch
      * @throws Unsupported if setup is interrupted, or the build fails through no fault of the series
      */
@@ -66,10 +58,7 @@ final class SeriesUnderTest implements OpenKernel {
                 (linuxRun, compiledTests) -> linuxRun.run(compiledTests).resultWithBriefNotes());
     }
 
-    /**
-     * Prepares the kernels and the tests, and passes them to a command. Build errors are reported before anything
-     * boots. This serves every command but {@link #check}, which has more to do before the build.
-     */
+    /** Reports build errors before anything boots. Serves every command but {@link #check}. */
     RunResult prepareAndRun(
             UserTests userTests, RunContext plainContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
         RunContext context = OverallProgress.addedTo(plainContext);
@@ -87,11 +76,7 @@ final class SeriesUnderTest implements OpenKernel {
         }
     }
 
-    /**
-     * Runs {@code linux check}. Some changed C files can run inside pagetwin's Java model of memory management. These
-     * are tested first, before anything is fetched or built. The kernel selftests that the series changes are added to
-     * the user's tests.
-     */
+    /** Tests on the Java model first, before anything is fetched or built. */
     RunResult check(UserTests userTests, RunContext plainContext) {
         RunContext context = OverallProgress.addedTo(plainContext);
         LinuxTarget.Request request = target.request();
@@ -110,7 +95,6 @@ final class SeriesUnderTest implements OpenKernel {
         }
     }
 
-    /** Builds and checks the kernels, unless the model has found a failure and {@code --fail-fast} is given. */
     private KernelReport checkKernels(
             Series series,
             UserTests userTests,
@@ -134,7 +118,7 @@ final class SeriesUnderTest implements OpenKernel {
             if (fatalModelFailures.isEmpty()) {
                 throw e;
             }
-            // The series is not to blame for the missing build. The failures on the model are reported anyway.
+            // The series is not to blame for the missing build, but the failures on the model are reported anyway.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.note(Topic.KERNEL, "not built: " + line));
             return summary.report(modelFailures, context, UNUSED_PASS_MESSAGE);
         }
@@ -149,7 +133,6 @@ final class SeriesUnderTest implements OpenKernel {
         context.progress().decided(verdict);
     }
 
-    /** Compiles the user's tests, and adds the kernel selftests that the series changes. */
     private UserTests compileWithSelftests(
             UserTests userTests, Series series, RunContext context, KernelSummary summary) {
         BiFunction<Overlay, UserProgram, byte[]> compiler =
@@ -159,7 +142,7 @@ final class SeriesUnderTest implements OpenKernel {
         return userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
     }
 
-    /** Checks that the host is suitable, and reads the patches. They may come from standard input. */
+    /** The patches may come from standard input. */
     private Series readSeries() {
         target.setup().checkHost();
         LinuxTarget.Request request = target.request();
@@ -178,11 +161,6 @@ final class SeriesUnderTest implements OpenKernel {
         series.notes().forEach(note -> summary.note(Topic.SERIES, note));
     }
 
-    /**
-     * The compiler of user programs and selftests.
-     *
-     * @param sources {@link Series#base} or {@link Series#patched}
-     */
     private ProgramBuilder programBuilder(Overlay sources, RunContext context) {
         return new ProgramBuilder(target.setup(), target.request().tree(), sources, context.progress());
     }
@@ -194,7 +172,6 @@ final class SeriesUnderTest implements OpenKernel {
         return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
     }
 
-    /** Returns the {@link #kernels}. They are built first, unless an earlier command has built them. */
     private BuiltSeries buildUnlessBuilt(Series series, RunContext context) {
         if (kernels != null) {
             return kernels;
@@ -211,7 +188,6 @@ final class SeriesUnderTest implements OpenKernel {
         }
     }
 
-    /** Turns a failure to fetch or set up the tools into the exception that ends the command. */
     private static RuntimeException asCommandError(SetupException e, RunContext context) {
         return context.stop().shouldStop()
                 ? new Unsupported("INCONCLUSIVE: interrupted during setup")

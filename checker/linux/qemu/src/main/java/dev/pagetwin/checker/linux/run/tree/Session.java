@@ -18,29 +18,18 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * One round of booting and testing the kernels of a patch series, with its budget, settings and summary.
- * {@code linux check} has one session for its first search for failures. It may search again, to cover the lines that
- * the series deletes, or with lockdep. Each such search gets a session of its own from {@link #forFurtherSearch}.
- *
- * @param summary receives the results and the notes
- * @param attribution collects the failures to bisect, for all sessions of a command
- */
+/** One round of testing a series, with its own budget and summary. All sessions share {@code attribution}. */
 record Session(
         BuiltSeries kernels,
         RunContext context,
         SearchSettings settings,
         KernelSummary summary,
         Attribution attribution) {
-    /** Creates the first session of a command, with the user's own budget and settings. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
         return new Session(kernels, context, kernels.target().search(), summary, new Attribution(context));
     }
 
-    /**
-     * Creates the session of a further search, with its own summary, and its own progress bar labelled {@code name}.
-     * Its results are not saved for {@code --resume}.
-     */
+    /** The results of a further search are not saved for {@code --resume}. */
     Session forFurtherSearch(String name, Budget budget) {
         RunContext own = context.withBudget(budget).withProgress(OverallProgress.restartedFor(context, name));
         return new Session(kernels, own, settings.withoutResume(), summary.forFurtherSearch(), attribution);
@@ -62,21 +51,15 @@ record Session(
         return kernels.series();
     }
 
-    /** The QEMU guest for a kernel that was built with none, some or all of the patches. */
     VmConfig vm(Build build) {
         return BuiltKernelVm.of(build, kernels.target());
     }
 
-    /** Whether more search could change the verdict: no result fails the run, and no stop is requested. */
     boolean canStillPass(SeriesResults results) {
         return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::failsRun);
     }
 
-    /**
-     * Boots a kernel, detects its features, and runs a command on it. Returns null if the boot or the detection fails.
-     *
-     * @param base the kernel without the series, to compare failures with; or null
-     */
+    /** Returns null if the boot or a feature probe fails. */
     @Nullable
     KernelRun run(VmConfig vm, Runner runner, @Nullable BaseKernel base, Consumer<KernelRun> command) {
         LinuxTarget.Request request = request();
@@ -93,13 +76,8 @@ record Session(
     }
 
     /**
-     * Returns the files that list the known bugs of released kernels.
-     *
-     * <p>Without patches, a listed bug does not fail the run. So only the lists for this kernel's stable series, such
-     * as 6.12, are used.
-     *
-     * <p>With patches, the lists of all releases are used. A listed bug then excuses a failure only if that runs no
-     * changed line or does not repeat. Otherwise pagetwin merely tries harder to reproduce it without the series.
+     * Without patches, a listed bug does not fail the run, so only this stable series' lists are used. With patches,
+     * those of all releases are: a listed bug then excuses only a failure that runs no changed line or does not repeat.
      */
     private List<Path> knownBugs() {
         return series().patches().isEmpty()

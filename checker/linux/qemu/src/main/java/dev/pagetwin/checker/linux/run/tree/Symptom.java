@@ -15,26 +15,21 @@ import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import java.util.List;
 
 /**
- * The test that bisection runs on a kernel from the middle of a patch series. It tells whether that kernel shows a
- * given failure or change of behaviour. As in {@code git bisect}, a kernel that shows it is bad.
+ * Tells whether a kernel from the middle of a series shows a failure or change, and so is bad, as in {@code git
+ * bisect}.
  */
 @FunctionalInterface
 interface Symptom {
     /**
-     * Tests one kernel.
-     *
      * @throws Runner.Crash if the kernel does not boot
      * @throws GuestException if QEMU fails
      */
     Mark testKernel(Runner kernel);
 
-    /** A kernel is bad if the failing program of {@code finding} fails on it in the same way. */
     static Symptom ofFailure(Finding finding) {
         return kernel -> {
-            // Replay the program, with other timings too if the failure does not show at once.
             RetimedReplay replay = RetimedReplay.of(kernel, finding);
-            // Some failures were found only by comparing with the unpatched kernel, so a replay on one kernel does not
-            // list them. Look for the recorded wrong result itself.
+            // A replay on one kernel does not list a regression, so look for the recorded wrong result itself.
             if (Regression.isShownBy(replay.outcomeAsRecorded(), finding.failure())) {
                 return Mark.BAD;
             }
@@ -44,11 +39,7 @@ interface Symptom {
         };
     }
 
-    /**
-     * For a program that observes one value without the series and another value with it. A kernel is bad if it gives
-     * the same value as the fully patched kernel. Even a third value counts as good, since it may come from a patch
-     * that a later patch reverts.
-     */
+    /** Only the fully patched kernel's value is bad. A third value may come from a patch that a later one reverts. */
     static Symptom ofChange(Change change) {
         return kernel -> {
             String value = change.valueOn(kernel.image());
@@ -58,10 +49,7 @@ interface Symptom {
         };
     }
 
-    /**
-     * A kernel is bad if it crashes before any test. It is also bad if the executor (pagetwin's program in the guest)
-     * gets an error at boot that it does not get on the unpatched kernel. An error about a missing file does not count.
-     */
+    /** Bad is a crash before any test, or an error of the executor that the base lacks, other than a missing file. */
     static Symptom ofBoot(List<ExecutorError> errorsOfBase) {
         return kernel -> {
             try {
@@ -79,13 +67,7 @@ interface Symptom {
         };
     }
 
-    /**
-     * For a feature, such as zswap, that the series breaks. A kernel is bad if it differs from the unpatched
-     * kernel in that feature.
-     *
-     * @param difference the test result that names the feature
-     * @param base the features of the unpatched kernel
-     */
+    /** A kernel is bad if it differs from the base in the feature that {@code difference} names. */
     static Symptom ofFeature(TestResult difference, Capabilities base) {
         return kernel -> badIf(showsAtBoot(difference, base, FeatureProbe.features(kernel)));
     }
@@ -94,7 +76,6 @@ interface Symptom {
         return shown ? Mark.BAD : Mark.GOOD;
     }
 
-    /** Whether {@code kernel} differs from {@code base} in the feature that {@code failure} is about. */
     static boolean showsAtBoot(TestResult failure, Capabilities base, Capabilities kernel) {
         return ComparisonEvidence.ofFeatures(base, kernel).stream()
                 .anyMatch(difference -> difference.test().equals(failure.name()));

@@ -14,17 +14,9 @@ import java.security.CodeSource;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Describes what a search for kernel bugs runs on: the kernels, and the patch that it tests. The description can be
- * sent to the machines of a cluster. Its {@link #digest} names the directory in which the search saves its results.
- *
- * @param vm the VM of the kernel under test
- * @param base the VM of the kernel without the patch, or null if there is no such kernel to compare with
- * @param kernel the features of the kernel under test
- * @param patch the instructions that the patch changes
- */
+/** The kernels and the patch of a search, as sent to a cluster. Its {@link #digest} names the saved results. */
 public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel, Patch patch) {
-    /** Identifies this build of pagetwin. Another build may test differently, so it must not reuse saved results. */
+    /** Another build of pagetwin may test differently, so it must not reuse saved results. */
     private static final String VERSION = version();
 
     /** A digest of everything that can affect the result of a test, apart from the test itself. */
@@ -38,7 +30,6 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
                 Codec.encode(patch));
     }
 
-    /** The VM of the kernel under test, followed by that of the base if there is one. */
     List<VmConfig> vms() {
         VmConfig unpatched = base;
         return unpatched == null ? List.of(vm) : List.of(vm, unpatched);
@@ -67,11 +58,7 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
         }
     }
 
-    /**
-     * Reads a kernel image or another input.
-     *
-     * @throws BadInput if the file cannot be read
-     */
+    /** @throws BadInput if the file cannot be read */
     static byte[] bytes(Path input) {
         try {
             return Files.readAllBytes(input);

@@ -19,38 +19,24 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * An {@link Engine} that runs {@link Job}s, which are groups of kernel tests, on a cluster. {@link #submit} only
- * collects jobs. When {@link #take} has no result left, it divides all collected jobs into {@link RemoteBatch}es. Each
- * batch is one task of the cluster, and the tasks run in parallel.
- *
- * <p>A job's result depends only on the job, so the cluster can simply repeat a batch that it has lost.
+ * Collects jobs until {@link #take} needs a result, and then runs them as parallel {@link RemoteBatch}es on a cluster.
+ * A result depends only on its job, so the cluster can repeat a batch that it has lost.
  */
 public final class ClusterEngine implements Engine {
     private final Cluster cluster;
     private final int maxParallelTasks;
     private final int pageSize;
-    /** The kernels, in the form in which they are sent to the cluster's workers. */
     private final Shipment shipment;
 
-    /** Lets the workers ask this process whether a stop is requested. */
     private final Cluster.Callback stopQuery;
 
-    /** The jobs that have been submitted, but have not run yet. */
     private final List<Job> waiting = new ArrayList<>();
-    /** The results that {@link #take} has yet to return. */
     private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
 
-    /**
-     * Creates the engine, and shares the kernel files with the cluster.
-     *
-     * @param maxParallelTasks how many batches run at a time
-     * @param campaign the kernels and the patch to test
-     * @param cache the kernel cache for workers in this process. Remote workers have caches of their own.
-     * @param mirror the Debian mirror from which a worker downloads what it lacks, such as QEMU
-     */
+    /** Shares the kernel files with the cluster. {@code cache} serves only the workers in this process. */
     public ClusterEngine(
             Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
-        // For each path, a handle that gives the file's contents on a worker. Cluster.Job is unrelated to our Job.
+        // A handle for each file's contents on a worker. Cluster.Job is unrelated to our Job.
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
         for (VmConfig vm : campaign.vms()) {
             for (Path file : List.of(vm.image(), vm.initramfs())) {
@@ -81,11 +67,7 @@ public final class ClusterEngine implements Engine {
         return ready.remove().orThrow();
     }
 
-    /**
-     * Runs all waiting jobs, and queues their replies in the order of submission. Slow jobs tend to be submitted
-     * together, so the jobs are spread round-robin over the tasks: job i is at position {@code i / tasks} of task
-     * {@code i % tasks}.
-     */
+    /** Slow jobs tend to come together, so they are spread round-robin: job i goes to task {@code i % tasks}. */
     private void runWaiting() {
         int tasks = Math.min(maxParallelTasks, waiting.size());
         List<RemoteBatch> batches = new ArrayList<>();

@@ -35,18 +35,13 @@ import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/**
- * Converts the Java records of a kernel search to one line of JSON and back, so that they can be saved to disk and sent
- * to a cluster. Examples are {@link Job}s, which are batches of tests, and their results. Types that have a text form,
- * such as test programs, become JSON strings.
- */
+/** Converts a search's records to one line of JSON and back, for the disk and the cluster. */
 final class Codec {
     /** Stands for the page size when writing, and when reading a record that holds no failure. */
     private static final int NO_PAGE_SIZE = 0;
 
     private static final Map<Integer, RecordFormat> FORMATS_BY_PAGE_SIZE = new ConcurrentHashMap<>();
 
-    /** Wraps a list of jobs, which may be of different classes, in a record that {@link #encode} accepts. */
     record Jobs(List<Job> jobs) {}
 
     private Codec() {}
@@ -56,7 +51,7 @@ final class Codec {
     }
 
     /**
-     * The inverse of {@link #encode}, for a record that holds no {@link Failure}.
+     * For a record that holds no {@link Failure}.
      *
      * @throws FormatException unless this version of pagetwin could have written the text
      */
@@ -65,9 +60,8 @@ final class Codec {
     }
 
     /**
-     * The inverse of {@link #encode}, for a record that may hold failures.
+     * {@code pageSize} is in bytes. The JSON lacks it, and some leak counters depend on it.
      *
-     * @param pageSize the kernel's page size in bytes. The JSON lacks it, and some leak counters depend on it
      * @throws FormatException unless this version of pagetwin could have written the text
      */
     static <T extends Record> T decode(String text, Class<T> type, int pageSize) {
@@ -93,9 +87,7 @@ final class Codec {
                 .registerTypeAdapter(Job.class, new JobAdapter()));
     }
 
-    /**
-     * Writes a job as a JSON object with one entry. The key is the job's class name, and the value holds its fields.
-     */
+    /** A job is a JSON object with one entry, from its class name to its fields. */
     private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
         @Override
         public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
@@ -121,8 +113,8 @@ final class Codec {
     }
 
     /**
-     * Writes a failure without its {@link Failure#breachEvents} and its {@link Failure#leakCounter}. Reads the events
-     * back from its detail, and the counter from its subject.
+     * Omits {@link Failure#breachEvents} and {@link Failure#leakCounter}, which come back from the detail and the
+     * subject.
      */
     private static final class FailureAdapter implements JsonSerializer<Failure>, JsonDeserializer<Failure> {
         private static final Gson ALL_FIELDS =
@@ -162,9 +154,6 @@ final class Codec {
         return input.name() + '\0' + input.text();
     }
 
-    /**
-     * The inverse of {@link #printInput}. A counterexample consists either of system calls or of steps of the model.
-     */
     private static KernelInput parseInput(String text) {
         String[] parts = text.split("\0", 2);
         String name = parts[0];
@@ -178,10 +167,7 @@ final class Codec {
         }
     }
 
-    /**
-     * Run-length encodes a set of bits, as the number of clear bits, the number of set bits that follow, and so on.
-     * Bits 2, 3, 4 and 9 become {@code 2 3 4 1}. This suits coverage, which has few runs among millions of bits.
-     */
+    /** Alternate counts of clear and set bits: 2, 3, 4 and 9 become {@code 2 3 4 1}. Coverage has few runs. */
     private static String toRunLengths(BitSet bits) {
         StringJoiner lengths = new StringJoiner(" ");
         int end = 0;
@@ -193,12 +179,10 @@ final class Codec {
         return lengths.toString();
     }
 
-    /** The inverse of {@link #toRunLengths}. */
     private static BitSet fromRunLengths(String runLengths) {
         BitSet bits = new BitSet();
         String[] lengths = runLengths.split(" ");
         int end = 0;
-        // Each pair of numbers is a count of clear bits, and then a count of set bits.
         for (int i = 0; i + 1 < lengths.length; i += 2) {
             int start = end + Integer.parseInt(lengths[i]);
             end = start + Integer.parseInt(lengths[i + 1]);
@@ -210,7 +194,6 @@ final class Codec {
         return bits;
     }
 
-    /** Returns an adapter that writes a value as a JSON string. */
     private static <T> TypeAdapter<T> asText(Function<T, String> print, Function<String, T> parse) {
         return new TypeAdapter<T>() {
             @Override

@@ -16,23 +16,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An {@link Engine} that saves the result of each job, a batch of kernel tests, so that an interrupted search can
- * resume.
- *
- * <p>A search is deterministic: its jobs depend only on its random seed and on earlier results. So it resumes by
- * starting from the beginning, and submits the same jobs again. If the {@link Store} on disk has the result of a job,
- * the journal returns that result. It passes the other jobs to the real engine.
+ * Saves each job's result, so that a search can resume. A search is deterministic, so it starts again and submits the
+ * same jobs, and the journal returns the results that it has.
  */
 public final class Journal implements Engine {
-    /** A submitted job: the name of its result in the store, and that result if it is there already. */
     private record Pending(String name, @Nullable JobResult saved) {}
 
-    /**
-     * The category of a {@link Transition}, which is one tested system call. The search tracks the executed kernel code
-     * separately for each category. So code that is known in one category may still be new in another.
-     *
-     * @param differs whether the call behaved differently on the kernel without the patch
-     */
+    /** The search tracks code separately for each category, so code that is known in one may be new in another. */
     private record Category(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
         static Category of(Transition transition) {
             return new Category(
@@ -47,14 +37,9 @@ public final class Journal implements Engine {
     private final Engine engine;
     private final Stop stop;
     private final Deque<Pending> pending = new ArrayDeque<>();
-    /** The kernel instructions that the results so far have reported. */
     private final BitSet coverage = new BitSet();
-    /** The kernel instructions that the transitions of each category have run so far. */
     private final Map<Category, BitSet> codeByCategory = new HashMap<>();
-    /**
-     * A digest of all jobs so far, under which the result of the latest job is saved. The earlier jobs are part of the
-     * name because a saved result omits the kernel code that they have run. So it is valid only after the same jobs.
-     */
+    /** A digest of all jobs so far, because a saved result omits the code that the earlier ones have run. */
     private String digest = "";
 
     private long reusedSteps;
@@ -92,9 +77,8 @@ public final class Journal implements Engine {
     }
 
     /**
-     * Removes from a result the coverage that earlier results have reported already. Coverage takes most of a result's
-     * space, and the search needs only the new part. A transition keeps all its code if any of it is new in its
-     * {@link Category}, and else none.
+     * Coverage takes most of a result's space, and the search needs only the new part. A transition keeps all its code
+     * if any of it is new in its {@link Category}, and else none.
      */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
@@ -107,7 +91,6 @@ public final class Journal implements Engine {
         });
     }
 
-    /** The work that the saved results have spared, in steps. A step is about the cost of one system call. */
     public long reusedSteps() {
         return reusedSteps;
     }

@@ -11,12 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Converts a Java record to one line of JSON and back. In a file, the line is wrapped with a checksum, as
- * {@code {"checksum":"...","content":RECORD}}. Error messages call such a file a checkpoint.
+ * Converts a record to one line of JSON and back. In a file, the line is wrapped with a checksum, as
+ * {@code {"checksum":"...","content":RECORD}}.
  *
- * <p>The input is not trusted. It is accepted only if this version of pagetwin could have written exactly that text, so
- * it must have all of the record's fields and no others. Anything else throws {@link FormatException}. The caller must
- * still check that the values of the fields make sense.
+ * <p>The input is not trusted: it throws {@link FormatException} unless this version could have written exactly that
+ * text. The caller must still check that the values of the fields make sense.
  */
 final class RecordFormat {
 
@@ -33,11 +32,7 @@ final class RecordFormat {
         return gson.toJson(value);
     }
 
-    /**
-     * The inverse of {@link #encode}.
-     *
-     * @throws FormatException unless this version could have written the text
-     */
+    /** @throws FormatException unless this version could have written the text */
     public <T extends Record> T decode(String json, Class<T> type) {
         T value;
         try {
@@ -56,7 +51,6 @@ final class RecordFormat {
         return new FormatException("it was not written by this version of pagetwin");
     }
 
-    /** Wraps the result of {@link #encode} with its checksum, and returns the bytes to write to a file. */
     public static byte[] withChecksum(String json) {
         return wrap(json).getBytes(StandardCharsets.UTF_8);
     }
@@ -66,8 +60,6 @@ final class RecordFormat {
     }
 
     /**
-     * Reads a file, and returns the text for {@link #decode}.
-     *
      * @throws IOException if the file cannot be read
      * @throws FormatException if it has more than {@code limit} bytes, another format or a wrong checksum
      */

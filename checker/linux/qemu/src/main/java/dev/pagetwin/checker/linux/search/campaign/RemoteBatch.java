@@ -14,33 +14,21 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A task for a worker of a cluster. It runs some {@link Job}s, which are groups of kernel tests, and returns a
- * {@link Reply} for each, as JSON.
+ * A task of the cluster, which runs some {@link Job}s and returns a {@link Reply} for each, as JSON.
  *
- * @param shipment the kernels on which the jobs run
- * @param encoded the jobs, as the JSON of a {@link Codec.Jobs}
- * @param driver asks the process that plans the search whether a stop is requested. It ignores its argument, and
- *     answers {@code "true"} or {@code "false"}
+ * @param encoded the JSON of a {@link Codec.Jobs}
+ * @param driver answers {@code "true"} or {@code "false"}: whether a stop is requested
  */
 record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) implements Cluster.Job<String[]> {
     private static final long serialVersionUID = 1L;
-    /** How often a job is tried if QEMU fails. */
     private static final int ATTEMPTS = 3;
 
-    /**
-     * How a job has ended. Exactly one of the three components is set.
-     *
-     * @param result the job's result, or null
-     * @param error the message of an error of QEMU or of the worker's setup, or empty
-     * @param crash a crash of the kernel while no test program was running, or null
-     */
+    /** Exactly one component is set: the result, an error of QEMU or the setup, or a crash outside any program. */
     record Reply(
             @Nullable JobResult result,
             String error,
             @Nullable Failure crash) {
         /**
-         * Returns the result, or throws the error or the crash.
-         *
          * @throws GuestException if QEMU or the worker's setup has failed
          * @throws Runner.Crash if the kernel crashes with no program running
          */
@@ -58,7 +46,7 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         List<Reply> replies = new ArrayList<>();
         Reply last = null;
         for (Job job : Codec.decode(encoded, Codec.Jobs.class).jobs()) {
-            // The search ends at the first error. So the jobs after an error are not run, and get the same reply.
+            // The search ends at the first error, so later jobs are not run, and get the same reply.
             if (last == null || last.result != null) {
                 last = run(job, stop);
             }
@@ -67,9 +55,7 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         return replies.stream().map(Codec::encode).toArray(String[]::new);
     }
 
-    /**
-     * Runs one job. If QEMU fails, the job is tried again, since QEMU may just have been killed on a shared machine.
-     */
+    /** Tries again if QEMU fails, since it may just have been killed on a shared machine. */
     private Reply run(Job job, Stop stop) {
         for (int attempt = 1; ; attempt++) {
             try {

@@ -27,18 +27,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * Carries the kernels of a search to the nodes of a cluster, and runs {@link Job}s (batches of tests) on them there.
- * The <em>driver</em> is the process that plans the search, and a <em>node</em> is a process that runs its jobs. The
- * two need not share a file system.
+ * Carries a search's kernels from the driver to the nodes of a cluster, which need not share its file system. A node
+ * installs the shipment at its first job, and keeps its VMs booted until it gets another or releases it.
  *
- * <p>At its first job, a node <em>installs</em> the shipment: it copies the kernel files to temporary files, and
- * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the node gets another shipment,
- * releases this one, or ends.
- *
- * @param originJson an {@link Origin}, as JSON
- * @param files the kernel images and initramfs files, by their path on the driver. Each value comes from
- *     {@link Cluster#share}: it is small, and its {@code run} method fetches the file's bytes. So a file is sent to a
- *     node only once, and not with every job
+ * @param files by their path on the driver. Each is a small handle, so a file is sent to a node only once
  */
 record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
     /** Identifies this process, so that a node can tell whether it is the driver's own process. */
@@ -47,29 +39,14 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
     private static final long serialVersionUID = 1L;
 
     /**
-     * The shipment that this process has installed, if any, by its id. The map has at most one entry.
-     *
-     * <p>Only one thread may install at a time, so it holds this map's monitor throughout. The file lock on the kernel
-     * cache cannot ensure that: it belongs to the whole process, so it keeps out only other processes.
+     * Has at most one entry. An installing thread holds this map's monitor throughout, because the file lock on the
+     * kernel cache keeps out only other processes.
      */
     private static final Map<UUID, Installation> INSTALLATION_BY_ID = new HashMap<>();
 
-    /**
-     * What the driver tells a node.
-     *
-     * @param campaign the kernels and the patch to test
-     * @param process the driver's {@link Shipment#PROCESS}
-     * @param cache the directory of the driver's kernel cache, which only a node in the same process uses
-     * @param mirror the Debian mirror from which a node downloads what it lacks, such as QEMU
-     */
+    /** What the driver tells a node. Only a node in the driver's own {@code process} uses its {@code cache}. */
     record Origin(Campaign campaign, UUID process, Path cache, Mirror mirror) {}
 
-    /**
-     * The resources of an installed shipment.
-     *
-     * @param files the temporary copies of the kernel files
-     * @param idleWorkers the {@link Worker}s that are free for reuse. Each job needs one while it runs
-     */
     private record Installation(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idleWorkers) {
         void close() {
             pools.forEach(VmPool::close);
@@ -78,8 +55,6 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
     }
 
     /**
-     * Runs a job in this process. Installs the shipment first if necessary.
-     *
      * @throws IOException if the kernels cannot be stored
      * @throws SetupException if QEMU cannot be fetched
      * @throws GuestException if QEMU fails
@@ -88,14 +63,13 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
     JobResult run(Job job, Stop stop) throws IOException {
         Installation installation = installIfNeeded(stop);
         Worker idle = installation.idleWorkers.poll();
-        // A worker is reused for later jobs, so it does not get this job's stop. A job that has begun runs to its end.
+        // A worker is reused for later jobs, so it does not get this job's stop. A job runs to its end.
         Worker worker = idle == null ? new Worker(installation.kernels, Stop.NEVER) : idle;
         JobResult result = worker.run(job);
         installation.idleWorkers.push(worker);
         return result;
     }
 
-    /** Shuts down the VMs that this process has for this shipment, and deletes its copies of the kernel files. */
     void release() {
         synchronized (INSTALLATION_BY_ID) {
             Installation installation = INSTALLATION_BY_ID.remove(id);
@@ -105,10 +79,7 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
         }
     }
 
-    /**
-     * Returns this shipment's installation. If there is none yet, any other shipment is removed, and this one
-     * installed.
-     */
+    /** Installing removes any other shipment. */
     private Installation installIfNeeded(Stop stop) throws IOException {
         synchronized (INSTALLATION_BY_ID) {
             Installation installation = INSTALLATION_BY_ID.get(id);
@@ -126,7 +97,6 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
         Origin origin = Codec.decode(originJson, Origin.class);
         boolean isDriverProcess = origin.process().equals(PROCESS);
         KernelCache cache = isDriverProcess ? KernelCache.at(origin.cache()) : KernelCache.standard();
-        // Setup downloads what this machine lacks. Its messages are discarded.
         Setup setup = new Setup(cache, origin.mirror(), /* log= */ _ -> {}, /* progress= */ _ -> {}, stop);
         Campaign campaign = origin.campaign();
         List<Path> copies = new ArrayList<>();
@@ -136,14 +106,13 @@ record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>>
             Path initramfs = receive(vm.initramfs(), copies);
             pools.add(new VmPool(setup.adaptToThisMachine(vm, image, initramfs)));
         }
-        // The kernel under test comes first. The kernel without the patch, if any, comes second.
+        // The kernel under test comes first, and then any base.
         VmPool tested = pools.get(0);
         VmPool base = pools.size() > 1 ? pools.get(1) : null;
         Kernels kernels = new Kernels(campaign.kernel(), campaign.patch(), tested, base);
         return new Installation(kernels, pools, copies, new ConcurrentLinkedDeque<>());
     }
 
-    /** Writes a file of the driver to a temporary file, adds that to {@code copies}, and returns it. */
     private Path receive(Path file, List<Path> copies) throws IOException {
         Cluster.Job<byte[]> content = files.get(file.toString());
         if (content == null) {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Keeps records about one {@link Campaign} in a directory. Only the owner can read it, since it may hold security bugs.
+ * Keeps a {@link Campaign}'s records in a directory that only the owner can read, since they may show security bugs.
  */
 public final class Store {
     private static final int MAX_BYTES = 1 << 28;
@@ -26,7 +26,7 @@ public final class Store {
         this.problems = problems;
     }
 
-    /** Reads a record. Returns null if its file is missing or damaged, so that the work is done again. */
+    /** Returns null if its file is missing or damaged, so that the work is done again. */
     public <T extends Record> @Nullable T read(String name, Class<T> type) {
         try {
             return Codec.decode(RecordFormat.read(directory.resolve(name), MAX_BYTES), type, pageSize);
@@ -35,7 +35,7 @@ public final class Store {
         }
     }
 
-    /** Replaces the file of a record atomically. After the first error, which is reported, nothing more is written. */
+    /** Replaces the file atomically. After the first error, which is reported, nothing more is written. */
     public void write(String name, Record content) {
         try {
             if (writable) {

@@ -21,21 +21,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Builds an {@link Index}, which tells for each kernel function which cheap tests enter it. With the index, a later
- * search can aim at a patch at once. This class listens to a search of the <em>base</em>, the kernel without the patch:
- *
- * <ol>
- *   <li>The {@link Scheduler} passes the result of each batch of tests to {@link #take}. A test is either a saved
- *       counterexample or a <em>transition</em>: one system call, made in one state of memory.
- *   <li>The code that each test ran is split by kernel function, and the {@link FunctionTests} of each function decide
- *       whether to keep that test.
- *   <li>{@link #build} numbers the kept tests, and returns the index.
- * </ol>
- */
+/** Builds an {@link Index} by listening to a search of the base. */
 public final class IndexBuilder implements Scheduler.Listener {
     private final List<KernelFunction> functions;
-    /** The first instruction of each of the {@link #functions}, for a binary search. */
     private final int[] functionStarts;
 
     private final Progress progress;
@@ -44,15 +32,11 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** The key is a position in {@link #functions}. */
     private final SortedMap<Integer, FunctionTests> testsByFunction = new TreeMap<>();
 
-    /**
-     * The names of the counterexamples that the base has passed. {@link FunctionTests} store positions in this list.
-     */
+    /** {@link FunctionTests} store positions in this list. */
     private final List<String> passingCounterexamples = new ArrayList<>();
 
-    /** The bugs that the base has already. Failures with the same title count as one bug, and the first is kept. */
     private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
 
-    /** The code that the transitions have run so far. {@link FunctionTests} put tests first that have added to it. */
     private final FunctionTests.KnownCode knownCode = new FunctionTests.KnownCode();
 
     /** {@code functions} are all functions of the base, in ascending order. */
@@ -74,10 +58,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         progress.at("indexing the base, once", spent, budget);
     }
 
-    /**
-     * Records the failures and the passed tests of one batch. Returns the further work that this has caused in the
-     * guest, which is always 0.
-     */
+    /** Returns the further work that this has caused in the guest, which is always 0. */
     @Override
     public long take(Strategy strategy, JobResult result) {
         result.failures().forEach(this::addFailure);
@@ -122,7 +103,6 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** Returns the functions in which the code lies, as ascending positions in {@link #functions}. */
     private int[] functionsEnteredBy(Code code) {
         BitSet entered = new BitSet();
-        // The bounds [10, 20, 50, 55] mean that the instructions 10 to 19 and 50 to 54 ran.
         int[] bounds = code.bounds();
         for (int i = 0; i < bounds.length; i += 2) {
             int firstInstruction = bounds[i];
@@ -146,14 +126,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         return insertionPoint - 1;
     }
 
-    /**
-     * Returns the index of all results so far.
-     *
-     * @param counterexamples the names of all counterexamples of the search
-     */
     public Index build(List<String> counterexamples) {
-        // Many functions keep the same test. So the index has one list of test programs, and its rows hold positions in
-        // that list.
+        // Many functions keep the same test, so the rows hold positions in one list.
         List<String> programs = new ArrayList<>();
         Map<State, Integer> positionByProgram = new HashMap<>();
         List<Index.Row> rows = new ArrayList<>();
@@ -165,17 +139,12 @@ public final class IndexBuilder implements Scheduler.Listener {
                 rows.add(new Index.Row(functions.get(function.getKey()), programPositions, counterexamplePositions));
             }
         }
-        // The index stores no names of counterexamples. If b and d have passed out of [a, b, c, d], it stores [1, 3].
         int[] passing = passingCounterexamples.stream()
                 .mapToInt(counterexamples::indexOf)
                 .toArray();
         return new Index(List.copyOf(programs), passing, rows, List.copyOf(failuresByTitle.values()));
     }
 
-    /**
-     * Appends the text of each test to {@code programs}, unless it is there already, and returns the tests' positions.
-     * A {@link State} serves as a test program, since it lists the calls that lead to it.
-     */
     private static int[] addPrograms(List<State> tests, List<String> programs, Map<State, Integer> positionByProgram) {
         int[] positions = new int[tests.size()];
         for (int i = 0; i < tests.size(); i++) {

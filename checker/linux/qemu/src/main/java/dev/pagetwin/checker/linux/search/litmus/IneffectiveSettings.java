@@ -16,27 +16,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Warns about settings that had no effect in a litmus test, which is a short hand-written program of system calls. For
- * example, a test with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author
- * meant. {@link SettingEffects} examines each program.
- *
- * <p>A test with parameters expands into <em>cases</em>, one for each choice of their values. An {@code any} line
- * stands for calls that differ from case to case. Cases that differ only in those calls form a <em>family</em>. Some
- * runs of each family are examined, and a setting is reported only if it was ineffective in all of them.
+ * Warns about settings that had no effect in a litmus test, which then passes without testing what was meant. Cases
+ * that differ only in the calls of {@code any} form a family, in all of whose examined runs the setting must be
+ * ineffective.
  */
 public final class IneffectiveSettings {
     private IneffectiveSettings() {}
 
     /**
-     * Returns one sentence for each ineffective setting. The sentence names the affected cases, unless all are
-     * affected.
+     * {@code results} must be from the kernel that {@code runner} runs.
      *
-     * @param results the results of the test on the kernel that {@code runner} runs, which are one column of the report
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static List<String> warningsFor(Litmus test, Column results, Runner runner) {
-        // Whether the test chooses a swap device itself, with swap=.
         boolean namesSwap = test.namesSwap();
         Map<String, List<Litmus.Case>> casesByWarning = new LinkedHashMap<>();
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());
@@ -63,12 +56,7 @@ public final class IneffectiveSettings {
         return warnings;
     }
 
-    /**
-     * Returns the warning about one setting.
-     *
-     * <p>A test that does not name a swap device gets one by default. The user has then written no {@code swap=}, so
-     * the warning about swap gives only the reason.
-     */
+    /** If the user has written no {@code swap=}, the warning about swap gives only the reason. */
     private static String describe(Arg setting, String reason, Litmus.Case testCase, boolean namesSwap) {
         String value = setting.text(testCase.program().setup().get(setting));
         boolean isWritten = setting != Arg.SWAP || namesSwap;
@@ -76,10 +64,8 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns the programs to examine for a case. A case may run many times, and has one <em>tally</em> for each
-     * distinct result. The sample has the first program of each tally. A race or an injected failure may have kept a
-     * setting from taking effect in those programs. So the sample also has the case's program without races and
-     * injected failures.
+     * The first program of each outcome, and one without races and injected failures, which may keep a setting from
+     * taking effect.
      */
     private static Set<Program> sampleRuns(Litmus.Case testCase, Column results) {
         Set<Program> programs = new LinkedHashSet<>();
@@ -91,7 +77,6 @@ public final class IneffectiveSettings {
         return programs;
     }
 
-    /** Returns the settings that were ineffective in all of the programs, each with the reason that the first gave. */
     private static Map<Arg, String> ineffectiveInEveryRun(Set<Program> programs, boolean namesSwap, Runner runner) {
         // The settings that were ineffective in all programs so far; null before the first program.
         Map<Arg, String> ineffectiveSoFar = null;

@@ -10,12 +10,7 @@ import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 
-/**
- * The job that finds how many failures can be injected into a call with {@code fail-nth=*}. It runs the call with
- * {@code fail-nth=1}, 2, and so on, until nothing fails any more. The number is returned as {@link Counter#INJECTED}.
- *
- * @param index the call's index from 0
- */
+/** Counts as {@link Counter#INJECTED} how many failures can be injected into the call at {@code index}, from 0. */
 record InjectionCount(Program program, int index) implements Job {
     @Override
     public void run(Worker worker) {
@@ -37,7 +32,6 @@ record InjectionCount(Program program, int index) implements Job {
         }
     }
 
-    /** The program with one value of fail-nth. */
     Program programFailingAt(int nth) {
         return program.with(index, call -> call.with(Arg.FAIL_NTH, nth));
     }

@@ -10,12 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Counts one run of a {@link Schedules} job in the worker's statistics: whether a failure was injected, whether racing
- * calls overlapped, and which results did not come from one ordinary system call.
- *
- * @param sweepsDelay whether the job runs a race with one delay after another
- */
+/** Counts one run of a {@link Schedules} job in the worker's statistics. */
 record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
     void countRun(Trace trace) {
         worker.count(Counter.LITMUS_RUNS, 1);
@@ -42,7 +37,6 @@ record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
         }
     }
 
-    /** Notes each result of the setup and of the test's own calls that did not come from one ordinary system call. */
     void noteIndirectResults(Program program, Trace trace) {
         noteIndirectResult(program.setup(), trace.completion(0));
         for (int callNumber : variant.callNumbers()) {

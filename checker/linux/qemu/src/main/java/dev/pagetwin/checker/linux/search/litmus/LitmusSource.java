@@ -17,22 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Hands out the {@link Job}s of a litmus test, and adds their results to the {@link LitmusResults}. A litmus test
- * consists of <em>cases</em>, each a short program of system calls. {@link SweepPhases} adds the cases.
- *
- * <p>A plain case is simply run, by a {@link Schedules} job. A case with a {@code *} first needs a
- * <em>preparation</em>, a job that finds out which values to try:
- *
- * <ul>
- *   <li>For {@code fail-nth=*}, an {@link InjectionCount} counts the allocations of the call that can be made to fail.
- *       The case then runs once with each of them failing.
- *   <li>For {@code delay=*}, a {@link Profiling} finds after how many instructions it is worth preempting the racing
- *       call. {@link SweepPhases} reads that from {@link #races}, and passes its choice to {@link #addSchedules}.
- * </ul>
- *
- * <p>Some of the runs are then repeated, to check them for leaks of kernel memory.
- */
+/** Hands out the {@link Job}s of a litmus test, and adds their results to the {@link LitmusResults}. */
 final class LitmusSource implements Source {
     private final LitmusResults results;
     private final Consumer<JobResult> listener;
@@ -51,12 +36,10 @@ final class LitmusSource implements Source {
         this.planner = new CasePlanner(kernel, queue, notes);
     }
 
-    /** Plans the first jobs of a case. Their results may lead to further jobs; see {@link #learn}. */
     void addCase(Litmus.Case testCase) {
         planner.addCase(testCase);
     }
 
-    /** Plans a run of a race with each of the delays. */
     void addSchedules(SweptRace race, IntStream delays) {
         queue.addSchedules(race, delays);
     }
@@ -66,7 +49,6 @@ final class LitmusSource implements Source {
         return queue.next();
     }
 
-    /** Takes the result of a finished job, and plans the jobs that follow from it. */
     @Override
     public void learn(Job job, JobResult result) {
         Litmus.Case testCase = queue.finishOldestJob();
@@ -81,14 +63,11 @@ final class LitmusSource implements Source {
         listener.accept(result);
     }
 
-    /**
-     * Plans the runs for {@code fail-nth=*}. If the job has counted 3 allocations, the case runs with fail-nth=1, 2 and
-     * 3, and also with 4, where nothing fails.
-     */
+    /** After 3 allocations are counted, the case runs with fail-nth=1, 2, 3, and 4, where nothing fails. */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         queue.allowNextPreparation();
-        // This job is not a run of the test, so its counters are dropped. But its coverage must be kept: a campaign's
-        // Journal strips from each result the code that earlier results had, so the later runs may not report it again.
+        // Not a run of the test, so its counters are dropped. Its coverage must be kept, because a Journal strips known
+        // code from later results.
         results.coverage().or(result.coverage());
         long allocations = result.statistics().get(Counter.INJECTED);
         boolean countingWasCutShort = result.statistics().sum(CounterGroup.NO_OUTCOME) > 0;
@@ -104,10 +83,7 @@ final class LitmusSource implements Source {
         }
     }
 
-    /**
-     * Takes the result of a {@link Profiling}, and adds the race to {@link #races}. The result has one set of
-     * preemption points, or none if the call did not return. Without points, a single run is planned instead.
-     */
+    /** The result has no points if the call did not return. A single run is then planned instead. */
     private void learnPreemptionPoints(Litmus.Case testCase, Variant variant, JobResult result) {
         queue.allowNextPreparation();
         if (result.points().isEmpty()) {
@@ -119,10 +95,7 @@ final class LitmusSource implements Source {
         }
     }
 
-    /**
-     * Records the results of runs, and plans the checks for leaks. A race runs with very many delays, so its runs are
-     * checked only if they have observed new values or run new kernel code. A single run is checked if it has passed.
-     */
+    /** A race runs with very many delays, so only runs with new values or new code are checked for leaks. */
     private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
         results.addJob(testCase, result);
         boolean isSingleRun = job.delays().isEmpty();
@@ -135,12 +108,10 @@ final class LitmusSource implements Source {
         }
     }
 
-    /** The races that have been profiled. */
     List<SweptRace> races() {
         return races;
     }
 
-    /** Notes for the report on what was left out or not checked. */
     Set<String> notes() {
         return notes;
     }

@@ -21,22 +21,16 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Measures what one system call of a test program has cost or changed, such as its page faults or a vmstat counter; see
- * {@link CallMeasure}. The program has run already. Its calls are numbered from 1.
- *
- * <p>Some measures are in the trace of that run. The others need a reading before the call and one after it. A reading
- * takes time and drains the LRU batches, which would change the later calls. But the guest is deterministic, so each
- * reading can have a run of its own: the program up to that point, followed by an {@code observe} call. The argument
- * {@link Arg#VIEW} of that call says what it reads, such as the system's counters or the state of each page.
+ * Measures what one call, numbered from 1, has cost or changed. A reading takes time and drains the LRU batches, which
+ * would change the later calls. The guest is deterministic, so each reading has a run of its own.
  */
 final class Measurement {
-    /** The view that reports every page of a range. The default view reports only three of them. */
+    /** The default view reports only three pages of a range. */
     private static final String VIEW_OF_EACH_PAGE = "each";
 
     private final Worker worker;
     private final Program program;
     private final Trace trace;
-    /** For each program that was run to read counters, the values of the counters by name. */
     private final Map<Program, Map<String, Long>> readings = new HashMap<>();
 
     Measurement(Worker worker, Program program, Trace trace) {
@@ -45,12 +39,6 @@ final class Measurement {
         this.trace = trace;
     }
 
-    /**
-     * Returns one measure of a call, or {@link RunOutcome#UNKNOWN}.
-     *
-     * @param name the name of the counter, for the measures that read a counter
-     * @param call the number of the call
-     */
     String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
@@ -75,8 +63,7 @@ final class Measurement {
     }
 
     /**
-     * Counts the pages that a call has copied: those in its range that had content before the call, and have another
-     * page frame after it. The count is unknown if a page was in swap, since it had no frame to compare with.
+     * The pages that had content, and have another frame after the call. Unknown if one was in swap, without a frame.
      */
     private String countCopiedPages(int call) {
         Call measured = program.calls().get(call - 1);
@@ -94,7 +81,6 @@ final class Measurement {
             if (page.hasSwapEntry() || page.order() < 0) {
                 return RunOutcome.UNKNOWN;
             }
-            // The flag "zero" marks the shared zero page.
             boolean hadContent = page.state().has("present") && !page.state().has("zero");
             if (hadContent && page.frameOrSwapEntry() != after.get(i).frameOrSwapEntry()) {
                 copies++;
@@ -103,14 +89,13 @@ final class Measurement {
         return Integer.toString(copies);
     }
 
-    /** Returns the pages that {@code observe} sees after a call, or before the first call if the number is 0. */
+    /** Call 0 means before the first call. */
     private List<ObservedPage> pagesAfter(int call, Call observe) {
         Program reading = readingAfter(call, observe);
         int observeNumber = call + 1;
         return ObservedPage.of(reading, run(reading), observeNumber);
     }
 
-    /** Returns the program up to and including a call, followed by {@code observe}. */
     private Program readingAfter(int call, Call observe) {
         return program.firstCalls(call).followedBy(List.of(observe));
     }
@@ -121,7 +106,6 @@ final class Measurement {
         return outcome.trace();
     }
 
-    /** Returns by how much a call has changed one of the counters that {@code observe} reads with this view. */
     private String counterChange(int call, String view, String counter) {
         Call observe = findObserveCall(call, view);
         if (observe == null) {
@@ -132,10 +116,7 @@ final class Measurement {
         return before == null || after == null ? RunOutcome.UNKNOWN : Long.toString(after - before);
     }
 
-    /**
-     * Returns an {@code observe} call that can run after the measured call. It runs in the same process or, if that
-     * process has exited, in the next one that is alive. Returns null if none is alive.
-     */
+    /** Runs in the same process or, if that has exited, in the next live one. Null if none is alive. */
     private @Nullable Call findObserveCall(int call, String view) {
         int caller = program.calls().get(call - 1).mm();
         for (int i = 0; i < Memory.PROCESSES; i++) {
@@ -148,12 +129,12 @@ final class Measurement {
         return null;
     }
 
-    /** Whether the specification defines each call of a program. A call by a process that has exited is undefined. */
+    /** A call by a process that has exited is undefined. */
     private static boolean hasOnlyPossibleCalls(Program reading) {
         return reading.equals(reading.withoutUndefinedCalls());
     }
 
-    /** Returns the counters that {@code observe} reads after a call, or before the first call if the number is 0. */
+    /** Call 0 means before the first call. */
     private Map<String, Long> readAfter(int call, Call observe) {
         int observeNumber = call + 1;
         return readings.computeIfAbsent(

@@ -25,19 +25,9 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the moments at which it is worth preempting a system call, in order to test a race with another call. These are
- * the moments at which the call accesses shared kernel memory or drops a lock. The call runs twice, without a race:
- *
- * <ol>
- *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and its <em>landmarks</em>: the
- *       moments at which it drops a lock or runs code that the patch under test changes ({@link Profile#points}).
- *   <li>The <em>recorded</em> run uses a VM with one CPU that records the accesses to shared kernel memory. Its timing
- *       differs a little. The landmarks that both runs share are used to convert its times to those of the real run.
- * </ol>
- *
- * <p>A <em>time</em> is a number of instructions from the start of the call. The call is preempted by an interrupt,
- * which usually arrives later than requested. The <em>delay</em> is the time to request. For example, if an access
- * comes at time 540 of the real run, and interrupts arrive 40 instructions late, then the delay is 500.
+ * Finds when a call accesses shared kernel memory or drops a lock. The call runs alone twice: a real run in the test's
+ * VM, and a recorded run on one CPU, whose timing differs a little. Their common landmarks ({@link Profile#points})
+ * convert the times, which are in instructions. A delay is a time minus the interrupt latency.
  */
 public final class PreemptionPointFinder {
     /** Only the timing of the runs is needed here, not whether they pass. */
@@ -45,7 +35,6 @@ public final class PreemptionPointFinder {
 
     private final Profile realRun;
     private final Profile recordedRun;
-    /** How many instructions later than requested an interrupt arrives. */
     private final int interruptLatency;
 
     private final boolean hasTwoCpus;
@@ -58,15 +47,14 @@ public final class PreemptionPointFinder {
     }
 
     /**
-     * Finds the moments for the call at {@code index}, counted from 0. Returns null if the call does not return when
-     * run alone.
+     * {@code index} counts from 0. Returns null if the call does not return when run alone.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     public static @Nullable PreemptionPoints find(Runner runner, Program program, int index) {
         Call setup = program.setup();
-        // The call must run to its end. KILL is a flag, and 0 means that the process gets no SIGKILL.
+        // The call must run to its end, so it gets no SIGKILL.
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
 
@@ -75,7 +63,6 @@ public final class PreemptionPointFinder {
         if (realRun == null) {
             return null;
         }
-        // A separate program measures the latency. It shares only the test's boot settings and swap device.
         Call latencySettings = Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
         int latency = kernel.measureInterruptLatency(latencySettings);
 
@@ -87,10 +74,7 @@ public final class PreemptionPointFinder {
         return new PreemptionPointFinder(realRun, recordedRun, latency, hasTwoCpus).pointsOf(call);
     }
 
-    /**
-     * Times a call on a VM that records its accesses. Returns null if the kernel has no such VM, or the call does not
-     * return there. The list of accesses is called a {@link Footprint}, and each access a {@link Footprint.Touch}.
-     */
+    /** Null if the kernel has no VM that records accesses, or the call does not return there. */
     private static @Nullable Profile recordRun(Vm.Image image, Program prefix, Call call) {
         Vm.Image recording = image.withFootprints();
         if (recording == null) {
@@ -103,7 +87,7 @@ public final class PreemptionPointFinder {
 
     private PreemptionPoints pointsOf(Call call) {
         List<Trace.Point> landmarks = realRun.points();
-        // A load or store without landmarks is taken to stay in user space. It then has no kernel accesses to record.
+        // A load or store without landmarks is taken to stay in user space, and so has no kernel accesses.
         boolean staysOutsideKernel = call.type().isMemoryAccess() && landmarks.isEmpty();
         boolean hasAllAccesses = recordedRun.footprint().complete() || staysOutsideKernel;
         // Preempt at the landmarks too if the recording may not be enough: it is incomplete, or it was made on one CPU
@@ -115,20 +99,13 @@ public final class PreemptionPointFinder {
         return new PreemptionPoints(accessesByDelay(), landmarkDelays, delayAfterReturn(), hasAllAccesses);
     }
 
-    /**
-     * A delay so long that the interrupt arrives after the call has returned. The safety margin is the absolute value
-     * of the latency, which is negative if the measured interrupts came earlier than requested.
-     */
+    /** The margin is the absolute value of the latency, which is negative if interrupts came early. */
     private int delayAfterReturn() {
         int margin = Math.abs(interruptLatency);
         return delayFor(realRun.length() + margin);
     }
 
-    /**
-     * Maps each delay to the kernel instructions that access shared memory at that moment. An instruction is identified
-     * by its {@link Trace#instructionNumber}. With one CPU, an atomic section cannot be preempted, so all accesses in
-     * the section get the delay of its first access.
-     */
+    /** On one CPU an atomic section cannot be preempted, so all its accesses get the delay of the first. */
     private NavigableMap<Integer, List<Integer>> accessesByDelay() {
         NavigableMap<Integer, Integer> lagByTime = lagOfRealRun();
         Map<Integer, Integer> delayBySection = new HashMap<>();
@@ -147,13 +124,7 @@ public final class PreemptionPointFinder {
         return accesses;
     }
 
-    /**
-     * Measures by how many instructions the real run lags behind the recorded run. For example, a landmark at time 500
-     * of the recorded run and 530 of the real run gives the entry {@code 500=30}. That lag holds until the next entry.
-     *
-     * <p>A landmark is recognised by its kernel stack ({@link Trace.Point#context}): the n-th landmark with some stack
-     * in one run is matched with the n-th landmark with that stack in the other.
-     */
+    /** Maps a recorded time to the real run's lag from then on. The n-th landmarks with the same stack are matched. */
     private NavigableMap<Integer, Integer> lagOfRealRun() {
         Map<Integer, Deque<Integer>> realTimesByStack = new HashMap<>();
         for (Trace.Point point : realRun.points()) {
@@ -173,12 +144,11 @@ public final class PreemptionPointFinder {
         return lagByTime;
     }
 
-    /** The time of a landmark. Despite its name, {@link Trace.Point#delay} is a time: no latency is subtracted. */
+    /** Despite its name, {@link Trace.Point#delay} is a time: no latency is subtracted. */
     private static int timeOf(Trace.Point point) {
         return point.delay();
     }
 
-    /** The delay with which an interrupt arrives at this time of the real run. */
     private int delayFor(int time) {
         return Math.clamp(time - interruptLatency, 0, Arg.DELAY.max());
     }

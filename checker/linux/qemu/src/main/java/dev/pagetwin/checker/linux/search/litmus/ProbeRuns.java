@@ -12,25 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs a test program again, to learn more about the pages that one of its {@code observe} calls has examined. The
- * program runs up to that call, and other calls, the <em>probes</em>, are then made instead of it. The guest is
- * deterministic, so the probes find the pages in the same state as the original run did. {@link FrameProbe} and
- * {@link SlotProbe} use this class.
+ * Runs a program again up to an {@code observe} call, and makes other calls, the probes, instead. The guest is
+ * deterministic, so they find the pages in the same state.
  *
- * @param program the program of the original run
- * @param callsAtSnapshot if the original run started from a snapshot of the VM, how many of the program's calls had
- *     been made before that snapshot; else 0
- * @param observeNumber the number of the {@code observe} call, counted from 1. The first probe takes this number
+ * @param callsAtSnapshot 0 unless the original run started from a snapshot
+ * @param observeNumber counted from 1. The first probe takes this number
  */
 record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observeNumber) {
-    /**
-     * Runs the program again up to the {@code observe} call, and then makes the probes. The user did not write the
-     * probes, so their results are not checked, and a failure is reported only if {@link Outcome#hasCrashed} holds.
-     */
+    /** The user did not write the probes, so their results are not checked, and only a crash is reported. */
     Outcome run(Runner runner, List<Call> probes) {
         Program probing = program.firstCalls(observeNumber - 1).followedBy(probes);
-        // Saving a snapshot can change how a race ends. So if the original run had a snapshot before the observe call,
-        // this run needs the same snapshot.
+        // Saving a snapshot can change how a race ends, so this run needs the same snapshot as the original.
         boolean needsSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
         boolean isAtSnapshot = false;
         if (needsSnapshot) {
@@ -41,7 +33,6 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }
-        // Make the calls that have not been made yet. After a reset, those are all calls.
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
         if (outcome.hasCrashed()) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
@@ -49,7 +40,7 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         return outcome;
     }
 
-    /** The pages that the probes of a run have observed. The last ones are missing if the run has ended early. */
+    /** The last ones are missing if the run has ended early. */
     List<ObservedPage> pagesOf(Outcome run) {
         List<ObservedPage> pages = new ArrayList<>();
         for (int probe = observeNumber; probe <= run.program().calls().size(); probe++) {
@@ -58,12 +49,10 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         return pages;
     }
 
-    /** Returns the call that reports the state of one page. */
     static Call observe(ObservedPage page) {
         return page.call(CallType.OBSERVE).with(Arg.VIEW, "each");
     }
 
-    /** Whether a page has the same pagemap bits and mincore() result in a further run as in the original run. */
     static boolean isUnchangedInRerun(ObservedPage page, ObservedPage reobserved) {
         return page.state().pagemap() == reobserved.state().pagemap()
                 && page.state().resident() == reobserved.state().resident();

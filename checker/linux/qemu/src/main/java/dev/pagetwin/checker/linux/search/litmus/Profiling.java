@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.Variant;
 
-/** The job that finds where a variant's call can be preempted. Its result has no points if the call does not return. */
+/** Finds where a variant's call can be preempted. The result has no points if the call does not return. */
 record Profiling(Variant variant) implements Job {
     @Override
     public void run(Worker worker) {

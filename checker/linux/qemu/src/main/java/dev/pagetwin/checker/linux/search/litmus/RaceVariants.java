@@ -15,25 +15,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rearranges a race in a test program so that each of the racing calls is preempted in turn. Take a race in which one
- * thread makes the call A, and a second thread preempts it with the calls B and C. The race has three variants:
- *
- * <ol>
- *   <li>B and C preempt A, as written.
- *   <li>A preempts B, and C follows.
- *   <li>B runs first, and then A preempts C.
- * </ol>
- *
- * <p>Each variant also drains the LRU batches before the race.
+ * Rearranges a race so that each of its calls is preempted in turn. If B and C preempt A, the other variants let A
+ * preempt B, or C. Each variant drains the LRU batches before the race.
  */
 final class RaceVariants {
     private RaceVariants() {}
 
-    /**
-     * Returns the variants of the race whose first call is at index {@code first}. Each variant preempts one of the
-     * racing calls. A race on one CPU also gets variants for two CPUs, if the kernel supports them. A line is added to
-     * {@code notes} for each variant that cannot run.
-     */
+    /** A race on one CPU gets variants for two as well, if possible. {@code notes} gets those that cannot run. */
     static List<Variant> allOf(Program program, int first, Capabilities kernel, Set<String> notes) {
         // race=N on a call means that it races against the N calls that follow it.
         int otherRacingCalls = program.calls().get(first).get(Arg.RACE);
@@ -60,10 +48,7 @@ final class RaceVariants {
     }
 
     /**
-     * Returns one variant. Returns null if the executor, the program in the guest that makes the calls, cannot run it.
-     *
-     * @param first the index in {@code written} of the race's first call, A
-     * @param preempted the index in {@code written} of the call that is to be preempted: A, B or C
+     * {@code first} and {@code preempted} are indices in {@code written}. Null if the executor cannot run the variant.
      */
     private static @Nullable Variant of(Program written, int first, int preempted, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
@@ -72,7 +57,7 @@ final class RaceVariants {
         }
         calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
 
-        // After a snapshot, the executor can run a race only if it has run one before. FIRST_RACE is a dummy for that.
+        // After a snapshot, the executor can run a race only if it has run one before, such as this dummy.
         List<Call> prologue = written.uses(Arg.RACE) ? Race.FIRST_RACE : List.of();
         Call setup = written.setup().with(Arg.CPUS, cpus);
         Program program = Variant.runnableFormOrNull(new Program(setup, prologue).followedBy(calls));
@@ -80,7 +65,6 @@ final class RaceVariants {
             return null;
         }
 
-        // A variant records where each of the written calls has ended up. Call numbers count from 1.
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(index -> prologue.size() + newIndexOf(index, first, preempted) + 1)
                 .toList();
@@ -89,14 +73,12 @@ final class RaceVariants {
 
     /** Moves A behind the call that it is to preempt: A B C becomes B A C, or B C A. */
     private static void letFirstCallPreempt(List<Call> calls, int first, int preempted) {
-        // The preempted call now races against the one call after it. A value of 0 removes an argument.
         Call victim = calls.get(preempted).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0);
         calls.set(preempted, victim);
         Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
         calls.add(preempted, preempting);
     }
 
-    /** Returns the index of a written call after A has been moved, and the drain has been put before the race. */
     private static int newIndexOf(int index, int first, int preempted) {
         if (index < first) {
             return index;
@@ -110,9 +92,8 @@ final class RaceVariants {
     }
 
     /**
-     * Returns a call that drains the LRU batches, since reclaim and migration do not see the pages in them. If
-     * possible, this is move_pages() on a page that the program does not use; Linux drains the batches even if nothing
-     * is mapped there. Otherwise it is a read of the system's counters, which drains the batches too.
+     * Reclaim and migration do not see the pages in LRU batches. move_pages() drains them even for an unmapped page,
+     * and so does a read of the system's counters.
      */
     private static Call drainLruBatches(Program program, int mm, Capabilities kernel) {
         int lastPage = program.setup().get(Arg.PAGES) - 1;

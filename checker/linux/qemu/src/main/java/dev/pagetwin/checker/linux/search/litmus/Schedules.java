@@ -12,18 +12,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * A job that runs one program of a litmus test on a kernel, and reports its failures. An {@link AnswerRecorder} records
- * the values that the test asks to see, the run's <em>answer</em>.
- *
- * <p>If the program has a race, the job can run it several times. Each run preempts the racing call after a different
- * number of instructions, the <em>delay</em>. Otherwise the program runs as it is, and perhaps a second time; see
- * {@link #needsSettledRun}.
- *
- * @param variant the program. Its calls are those of the test, possibly reordered or with others added
- * @param delays the delays to try. Empty if the program is to run as it is
- * @param facts says which values the test asks to see, such as results of calls and page flags
- */
+/** A job that runs one program of a litmus test: once for each of the {@code delays}, or as it is if there are none. */
 record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
     /** One bug makes many neighbouring delays fail, so a job ends after this many failures. */
     private static final int MAX_FAILURES = 3;
@@ -48,7 +37,6 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 reportFailures(worker, outcome);
             }
             answers.add(program, outcome);
-            // The report will point out each result that did not come from one ordinary system call.
             counter.noteIndirectResults(program, outcome.trace());
             if (shouldEndEarly(worker, outcome)) {
                 worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", programs.size() - i - 1);
@@ -66,25 +54,20 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         return worker.tested().run(variant.callsBeforeSweptDelay(), program);
     }
 
-    /** Runs all calls, and checks for a regression against the kernel without the patch. */
     private static Outcome runFromStart(Worker worker, Program program) {
         Outcome outcome = worker.runAndCountChecks(program);
         worker.checkForRegression(outcome);
         return outcome;
     }
 
-    /** Reports the failures of a run, if any. There is no earlier program, and no outcome on the unpatched kernel. */
     private static void reportFailures(Worker worker, Outcome outcome) {
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
     }
 
     /**
-     * Whether the answer must come from a second run, with {@link Arg#SETTLED}. That setting makes the kernel finish
-     * pending I/O and drain its LRU batches between calls, so that the answer can be compared with pagetwin's model.
-     * The first run leaves that work pending, since a bug may depend on it.
-     *
-     * <p>Tests with a race, a kill or slow I/O are about timing, so they get no second run. The decision must not
-     * depend on which values a test shows or measures.
+     * {@link Arg#SETTLED} finishes I/O and drains the LRU batches between calls, so that the answer can be compared
+     * with the model. The first run leaves that work pending, since a bug may depend on it. Tests about timing get no
+     * second run. The decision must not depend on which values a test shows or measures.
      */
     private boolean needsSettledRun(Program program) {
         return variant.hasOutcome()

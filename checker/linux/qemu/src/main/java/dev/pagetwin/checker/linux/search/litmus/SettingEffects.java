@@ -15,32 +15,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/**
- * Finds the settings of a test program that had no effect, so that {@link IneffectiveSettings} can tell the user. The
- * settings are the arguments of the program's {@code setup} line. {@code setup.has(arg)} is true if a setting differs
- * from its default.
- *
- * <p>Each program has one file, which its calls can map, read and write. The file is in shmem, unless the setting
- * {@code FILE} puts it on a disk, or {@code HUGETLB} in hugetlbfs.
- *
- * <p>Some settings are judged by the program's calls alone: {@code cpus=2} is useless if no call races. For the others,
- * the program runs again, and the kernel's event counters are read after it: {@code zswap=yes} was useless if
- * {@code zswpout} in {@code /proc/vmstat} has counted nothing.
- */
+/** Finds the settings of a program that had no effect, from its calls or from the kernel's event counters. */
 final class SettingEffects {
     /** The calls that show that a test means to swap. */
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
 
-    /** The calls that allocate the file's pages without a page fault. */
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
 
-    /** The settings of the program's file: where it is stored, at which offset its pages lie, and if it is sealed. */
     private static final List<Arg> FILE_SETTINGS = List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED);
 
-    /** The settings of userfaultfd: how a thread answers a fault, and which write-protect features are on. */
     private static final List<Arg> USERFAULTFD_SETTINGS = List.of(Arg.HANDLER, Arg.TRACKING);
 
-    /** The settings whose effect only the kernel's event counters can show. */
     private static final List<Arg> JUDGED_BY_COUNTERS =
             List.of(Arg.ORDER, Arg.ZSWAP, Arg.MGLRU, Arg.READAHEAD, Arg.LIMIT, Arg.SLOW_IO, Arg.IO_ERRORS);
 
@@ -48,7 +33,6 @@ final class SettingEffects {
 
     private final Call setup;
 
-    /** The ineffective settings found so far, each with the reason. */
     private final Map<Arg, String> reasonsBySetting = new EnumMap<>(Arg.class);
 
     SettingEffects(Program program) {
@@ -56,12 +40,6 @@ final class SettingEffects {
         this.setup = program.setup();
     }
 
-    /**
-     * Returns the ineffective settings of this program, each with the reason.
-     *
-     * @param namesSwap whether the test names a swap device itself
-     * @param runner runs the program again, if the kernel's counters are needed
-     */
     Map<Arg, String> findIneffective(boolean namesSwap, Runner runner) {
         checkCalls();
         // Paging out should reach the swap device, unless zswap takes the pages or they belong to a file on a disk.
@@ -87,7 +65,6 @@ final class SettingEffects {
         return reasonsBySetting;
     }
 
-    /** Checks the settings that have an effect only with certain calls or other settings. */
     private void checkCalls() {
         for (Arg setting : FILE_SETTINGS) {
             markIneffectiveUnless(
@@ -105,7 +82,6 @@ final class SettingEffects {
         markIneffectiveUnless(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
     }
 
-    /** Whether a call maps, reads, writes or observes the program's file. */
     static boolean usesFile(Call call) {
         if (call.type() == CallType.MMAP) {
             return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
@@ -114,14 +90,12 @@ final class SettingEffects {
         return takesFileOffset || call.type().text().startsWith("file.") || call.is(Arg.VIEW, "file");
     }
 
-    /** Checks the settings of swap and reclaim against the kernel's counters. */
     private void checkReclaim(EventCounts events, boolean meansToSwap) {
         BooleanSupplier swapped = () -> events.happenedInVmstat("pswpout", "pswpin");
         if (meansToSwap && !swapped.getAsBoolean()) {
             reasonsBySetting.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
-        // SLOW_IO slows only asynchronous I/O. A file on a disk has such I/O, and so has a swap device, unless it is in
-        // RAM. The device "one-slot" is a zram.
+        // SLOW_IO slows only asynchronous I/O, which swap in RAM lacks. The device "one-slot" is a zram.
         boolean swapIsInRam = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
         markIneffectiveUnless(
                 Arg.SLOW_IO,
@@ -142,7 +116,7 @@ final class SettingEffects {
         }
     }
 
-    /** Returns the text to append to "the swap device saw no I/O": the cause, or "" if the counters show none. */
+    /** The text to append to "the swap device saw no I/O"; empty if the counters show no cause. */
     private static String whyNoIo(EventCounts events) {
         if (events.happenedInVmstat("swpout_zero")) {
             return ". Linux writes no page of zeros, even with tags, so store data first";
@@ -150,10 +124,7 @@ final class SettingEffects {
         return events.happenedInVmstat("zswpout") ? ", since zswap kept the pages" : "";
     }
 
-    /**
-     * Whether the kernel counts the folios of all orders that the setup enables. Folios smaller than a PMD need the
-     * per-order counter {@code shmem_alloc}, which exists only since Linux 6.11.
-     */
+    /** Folios smaller than a PMD need the per-order counter {@code shmem_alloc}, which exists only since Linux 6.11. */
     private boolean countsAllEnabledOrders(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
         boolean hasShmemCounter = events.hasCounterForOrder(order, "shmem_alloc");
@@ -161,7 +132,6 @@ final class SettingEffects {
         return hasShmemCounter || enablesOnlyPmdOrder;
     }
 
-    /** Checks that the kernel has allocated folios of the orders that the setup enables. */
     private void checkFolios(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
         IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
@@ -182,7 +152,7 @@ final class SettingEffects {
         markIneffectiveUnless(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
     }
 
-    /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
+    /** vmstat counts PMD-sized folios, and sysfs the others. */
     private static boolean hasAllocatedFolio(EventCounts events, int order, int pmdOrder) {
         if (order == pmdOrder) {
             return events.happenedInVmstat(
@@ -191,10 +161,7 @@ final class SettingEffects {
         return events.happenedAtOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
     }
 
-    /**
-     * Records a setting as ineffective, unless it is at its default or {@code hadEffect} is true. Of several reasons,
-     * the first is kept.
-     */
+    /** A setting at its default is never marked. Of several reasons, the first is kept. */
     private void markIneffectiveUnless(Arg setting, BooleanSupplier hadEffect, String reason) {
         if (setup.has(setting) && !hadEffect.getAsBoolean()) {
             reasonsBySetting.putIfAbsent(setting, reason);

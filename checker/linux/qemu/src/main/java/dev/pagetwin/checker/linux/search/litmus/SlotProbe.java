@@ -11,25 +11,15 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Finds two values for each page that a litmus test has observed: the swap count of the page's swap slot, and whether
- * MTE tags are saved for that slot. User space cannot see these values. There are three cases:
- *
- * <ul>
- *   <li>The page has no slot. Then its swap count is 0, and no tags are saved.
- *   <li>The page has a slot. A {@link SlotReader} tries to read the values from the kernel's memory.
- *   <li>The page may have a slot. The values are unknown.
- * </ul>
- *
- * @param runs holds the test's program, and can run it again up to the {@code observe} call that saw the pages
- * @param factsByPage gives the map into which a page's results go. It maps the name of a value to the value
+ * Finds the swap count and the saved tags of each observed page's slot, which user space cannot see. They are unknown
+ * if the page only may have a slot.
  */
 record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> factsByPage) {
-    /** Sets the two values for each page. */
     void readSlots(List<ObservedPage> pages) {
         List<ObservedPage> withSlot = new ArrayList<>();
         for (ObservedPage page : pages) {
             boolean hasSlot = page.hasSwapEntry() || page.state().has("swapcache");
-            // The order is negative if the kernel lacks pagemap and kpageflags. Then nothing is known about the page.
+            // The order is negative if the kernel lacks pagemap and kpageflags.
             boolean isUnknown = page.order() < 0;
             boolean mayHaveSlot = hasSlot || isUnknown || mayBeSwappedShmem(page);
             factsOf(page).put(RunOutcome.SAVED_TAGS, mayHaveSlot ? RunOutcome.UNKNOWN : RunOutcome.NO);
@@ -38,17 +28,14 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
                 withSlot.add(page);
             }
         }
-        // Arg.CPUS asks for a second CPU. The plugin then reads nothing, since that CPU could change the memory.
+        // With a second CPU the plugin reads nothing, since that CPU could change the memory.
         if (withSlot.isEmpty() || runs.program().setup().has(Arg.CPUS)) {
             return;
         }
         new SlotReader(runs, factsByPage).read(withSlot);
     }
 
-    /**
-     * Whether a page may be a swapped-out page of shmem. Its swap entry is then in the page cache, where the plugin
-     * does not look.
-     */
+    /** The swap entry of a shmem page is in the page cache, where the plugin does not look. */
     private boolean mayBeSwappedShmem(ObservedPage page) {
         // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
         boolean fileIsShmem =
@@ -59,16 +46,7 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
     }
 
-    /**
-     * Whether the file's pages may have been reclaimed before the observation. That is possible if:
-     *
-     * <ul>
-     *   <li>the program has a memory limit; or
-     *   <li>it asks for a larger guest, as it does for hibernation; or
-     *   <li>after its first use of the file, it makes a call other than {@code observe} that leaves all data and
-     *       VMAs as they are. The calls that reclaim pages are of this kind.
-     * </ul>
-     */
+    /** Possible with a memory limit, a larger guest, or an invisible call after the first use of the file. */
     private boolean mayHaveReclaimedFile() {
         Program program = runs.program();
         if (program.uses(Arg.LIMIT) || program.uses(Arg.RAM)) {

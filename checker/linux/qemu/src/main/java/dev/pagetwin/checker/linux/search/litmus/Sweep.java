@@ -25,59 +25,33 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Runs a litmus test on one kernel, and holds the results. They form one {@link Column} of the report's table.
- *
- * <p>A litmus test has several <em>cases</em>, each a short program. The <em>outcome</em> of a run, a
- * {@link RunOutcome}, is the values that the test asks to see. A case may have a race, in which one call is preempted
- * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
- * delays: it sweeps through them, which gives this class its name. {@link SweepPhases} chooses and makes the runs.
- *
- * <p>To compare two kernels, a caller creates a sweep for each, calls {@link #run} on both, and then calls:
- *
- * <ol>
- *   <li>{@link #lookForOutcomesOf}, to search for the outcomes that only the other kernel has shown; and
- *   <li>{@link #markNoisyCasesAgainst}, to find the differences that are only noise.
- * </ol>
+ * Runs a litmus test on one kernel, and holds the results as a {@link Column}. To compare two kernels, {@link #run}
+ * both, and then call {@link #lookForOutcomesOf} and {@link #markNoisyCasesAgainst}.
  */
 public final class Sweep implements Column {
 
-    /**
-     * Receives a sweep's results and its progress ({@link #at}). The listener can also stop the sweep, by returning
-     * true from {@link #shouldStop}.
-     */
     public interface Listener extends Stop, Progress {
-        /** Receives the result of each job, which is a batch of runs, and judges the failures in it. */
         void take(JobResult result);
 
-        /** Whether the user has interrupted the sweep. False if the sweep has ended because of a failure. */
+        /** False if the sweep has ended because of a failure. */
         default boolean interrupted() {
             return false;
         }
     }
 
-    /** Captures the major and minor version of a kernel release, such as 6.12 of 6.12.5-arm64. */
     private static final String MAJOR_AND_MINOR = "^(\\d+\\.\\d+).*";
 
-    /** Runs single programs on this kernel, to confirm a difference from another kernel. */
     private final Runner runner;
-    /** The kernel's major and minor version, such as 6.12. */
     private final String release;
 
     private final Listener listener;
     private final LitmusResults results = new LitmusResults();
     private final SweepPhases phases;
-    /** The cases whose outcomes differ from those of the unpatched kernel only by noise. */
     private final Set<Litmus.Case> noisyCases = new HashSet<>();
 
     private List<Litmus.Case> cases = List.of();
 
-    /**
-     * Prepares a sweep. Nothing runs before {@link #run}.
-     *
-     * @param engine runs the sweep's jobs
-     * @param runner runs programs on the same kernel as {@code engine}
-     * @param checksLeaks whether runs are also checked for leaks of kernel memory
-     */
+    /** {@code runner} must run the same kernel as {@code engine}. */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
         this.release = kernel.release().replaceFirst(MAJOR_AND_MINOR, "$1");
@@ -86,9 +60,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Runs the cases.
+     * With {@code exhaustive}, races are preempted at every instruction.
      *
-     * @param exhaustive whether races are preempted at every instruction, and not only at a sample
      * @throws GuestException if QEMU fails
      */
     public void run(List<Litmus.Case> testCases, boolean exhaustive) {
@@ -96,17 +69,13 @@ public final class Sweep implements Column {
         phases.run(testCases, exhaustive);
     }
 
-    /**
-     * Whether the limit on work has left out some of the most promising delays. These delays preempt a call where it
-     * accesses shared kernel memory or releases a lock.
-     */
+    /** Whether the budget has left out some of the delays at shared accesses and unlocks. */
     public boolean exceedsBudget() {
         return phases.exceedsBudget();
     }
 
     /**
-     * Searches for the outcomes that another kernel's sweep has seen and this sweep has not. This sweep may only have
-     * missed the right delay, so it tries all delays near the delay at which the other kernel had the outcome.
+     * This sweep may only have missed the right delay, so it tries all near the one at which the other had an outcome.
      *
      * @throws GuestException if QEMU fails
      */
@@ -118,10 +87,8 @@ public final class Sweep implements Column {
         }
     }
 
-    /** {@code theirTally} sums up the other kernel's runs with this outcome, and has the delay of the first of them. */
     private void lookForOutcome(SweptRace race, RunOutcome outcome, CaseRuns.Tally theirTally) {
-        // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay applies
-        // only to its own variant.
+        // A delay applies only to its own variant.
         boolean isFromSameVariant = theirTally.variant().equals(race.variant());
         if (isFromSameVariant && !runsOf(race.testCase()).hasOutcomeIgnoringMeasures(outcome)) {
             phases.runDelaysAround(race, theirTally.delay());
@@ -129,10 +96,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Finds the cases whose outcomes differ from those of the unpatched kernel only by noise. The report's table does
-     * not compare these cases.
+     * The report's table does not compare the cases that differ only by noise.
      *
-     * @param base the sweep of the unpatched kernel
      * @throws GuestException if QEMU fails
      */
     public void markNoisyCasesAgainst(Sweep base) {
@@ -145,13 +110,11 @@ public final class Sweep implements Column {
         });
     }
 
-    /** Whether a case's outcomes differ from {@code base}, but only in values that vary between runs on one kernel. */
     private boolean differsOnlyByNoise(Litmus.Case testCase, Sweep base) {
         // Measurements, such as costs and counters, are left out of the comparison.
         List<RunOutcome> ownOutcomes = runsOf(testCase).outcomesWithoutMeasures();
         List<RunOutcome> baseOutcomes = base.runsOf(testCase).outcomesWithoutMeasures();
-        // A case cannot be compared if it gives a number for delay or fail-nth. The same number would mean a
-        // different place in each build of the kernel.
+        // A number for delay or fail-nth would mean a different place in each build of the kernel.
         boolean comparable = testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
         if (!comparable || Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {
             return false;
@@ -163,7 +126,6 @@ public final class Sweep implements Column {
 
     // The results, for the report.
 
-    /** Whether {@link #markNoisyCasesAgainst} has put the differences of a case down to noise. */
     @Override
     public boolean isNoisy(Litmus.Case testCase) {
         return noisyCases.contains(testCase);
@@ -179,18 +141,14 @@ public final class Sweep implements Column {
         return results.runsOf(testCase);
     }
 
-    /**
-     * Describes the first run that had the given outcome, by listing its calls that race, have an injected failure, or
-     * are killed. Returns the empty string if no run had that outcome.
-     */
+    /** Lists the calls that race, fail by injection or are killed in the first run with this outcome, if any. */
     @Override
     public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
         CaseRuns.Tally tally = runsOf(testCase).tallies().get(outcome);
         if (tally == null) {
             return "";
         }
-        // The run may have added or reordered calls. For example, the numbers [3, 2] mean that the case's two calls ran
-        // as the third and the second.
+        // The run may have added or reordered calls.
         List<Call> callsOfFirstRun = tally.program().calls();
         return tally.variant().callNumbers().stream()
                 .map(number -> callsOfFirstRun.get(number - 1))
@@ -204,7 +162,6 @@ public final class Sweep implements Column {
         return List.of(release);
     }
 
-    /** Whether a run has relied on an exemption, which is a permitted exception to the rules for TLB maintenance. */
     @Override
     public boolean needsExemption(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lowerCaseName(exemption)) > 0;
@@ -214,19 +171,16 @@ public final class Sweep implements Column {
         return results;
     }
 
-    /** Whether a case asks for an injected failure. */
     public boolean injectsFailures() {
         return cases.stream().anyMatch(testCase -> testCase.program().uses(Arg.FAIL_NTH));
     }
 
-    /** Describes the runs that were made and left out, one statement per line. */
     public List<String> summaryLines() {
         List<String> lines = SweepSummary.lines(results, phases, injectsFailures());
         lines.addAll(describeUnreportedValues());
         return lines;
     }
 
-    /** Returns a line for each value that the test asks to see, and that the kernel has not reported. */
     public Set<String> describeUnreportedValues() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {

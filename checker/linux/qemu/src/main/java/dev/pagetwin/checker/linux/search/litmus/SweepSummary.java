@@ -7,15 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Describes, for the report, which runs a {@link Sweep} has made of a litmus test, and which it has left out. */
 final class SweepSummary {
     private SweepSummary() {}
 
-    /** Returns a new list with one statement per line, such as "12 runs checked for leaks". */
     static List<String> lines(LitmusResults results, SweepPhases phases, boolean injectsFailures) {
         Statistics statistics = results.statistics();
         List<String> lines = new ArrayList<>();
-        // A schedule is one run of a race, with one timing.
         if (statistics.get(Counter.SCHEDULES) > 0) {
             lines.add(String.format(
                     Locale.ROOT,

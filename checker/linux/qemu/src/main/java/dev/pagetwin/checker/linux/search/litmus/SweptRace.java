@@ -6,22 +6,15 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import java.util.stream.IntStream;
 
-/**
- * One race of a litmus test with {@code delay=*}, and the delays with which the {@link Sweep} runs it. The
- * <em>likely</em> delays preempt the call at an access to shared kernel memory or at an unlock. The <em>other</em>
- * delays preempt it at the remaining instructions.
- */
+/** A race with {@code delay=*}. Its likely delays are at shared accesses and unlocks, and the others elsewhere. */
 record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points) {
-    /** How many of the other delays are tried by default, if all shared accesses are known. */
     private static final int SAMPLE_IF_ACCESSES_KNOWN = 25;
 
-    /** How many are tried if some accesses are not known. */
     private static final int SAMPLE_IF_ACCESSES_UNKNOWN = 500;
 
-    /** The steps that the likely delays may cost by default. Trying all those of a reclaim would take far too long. */
+    /** Trying all likely delays of a reclaim would take far too long. */
     private static final int BUDGET_STEPS = 20_000;
 
-    /** The delays that hit shared accesses and unlocks. Unless {@code exhaustive}, those that fit in the budget. */
     IntStream likelyDelays(boolean exhaustive) {
         int[] delays = points.likelyDelays().toArray();
         int count = exhaustive ? delays.length : Math.min(delays.length, affordableRuns());
@@ -31,16 +24,12 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
         return IntStream.range(0, count).map(i -> delays[(int) (i * lastIndex / gaps)]);
     }
 
-    /**
-     * Returns how many runs fit into the budget. There is a minimum, since a call may seem long only because it sleeps,
-     * which costs nothing.
-     */
+    /** There is a minimum, since a call may seem long only because it sleeps, which costs nothing. */
     private int affordableRuns() {
         int stepsPerRun = 1 + points.end() / SearchBudget.STEP_INSTRUCTIONS;
         return Math.max(SAMPLE_IF_ACCESSES_UNKNOWN, BUDGET_STEPS / stepsPerRun);
     }
 
-    /** The other delays if {@code exhaustive}, and else a sample of them. */
     IntStream otherDelays(boolean exhaustive) {
         return points.otherDelays(exhaustive ? Integer.MAX_VALUE : sampleSize());
     }

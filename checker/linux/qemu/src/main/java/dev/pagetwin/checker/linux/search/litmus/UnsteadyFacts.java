@@ -23,15 +23,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Decides whether a litmus test's program behaves differently on two kernels only by chance.
- *
- * <p>A <em>fact</em> is one value that a run shows, such as the result of a call, and an <em>outcome</em> is all facts
- * of a run. This class repeats the program on each kernel with {@link Disturbance}s, which make it start later and get
- * other page frames. A fact that varies among the runs on one kernel is <em>unsteady</em>. If the two kernels agree in
- * all other facts, their difference is only noise.
+ * Repeats a litmus program with {@link Disturbance}s. A fact that varies on one kernel is unsteady, and two kernels
+ * that agree in all other facts differ only by noise.
  */
 final class UnsteadyFacts {
-    /** A kernel, and the outcomes of the runs that this class has made on it. */
     private record KernelOutcomes(Runner runner, List<RunOutcome> outcomes) {}
 
     private final Program program;
@@ -42,7 +37,6 @@ final class UnsteadyFacts {
     private final List<KernelOutcomes> kernels;
     private final Set<Fact> unsteadyFacts = new HashSet<>();
 
-    /** Prepares to compare a patched kernel with {@code base}, the kernel without the patch. */
     UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
         // A disturbance would change where a race or an injected allocation failure (FAIL_NTH) hits, so remove both.
         this.program = Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
@@ -51,12 +45,8 @@ final class UnsteadyFacts {
                 List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
     }
 
-    /**
-     * Whether the given outcomes of the two kernels differ only in unsteady facts. Also true if {@code stop} ends the
-     * runs before that is decided.
-     */
+    /** Returns true as well if {@code stop} ends the runs before that is decided. */
     boolean isOnlyNoise(List<RunOutcome> patched, List<RunOutcome> base, Stop stop) {
-        // The first run on each kernel is undisturbed.
         kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
         // Each disturbance may reveal more unsteady facts, so the kernels are compared again after each.
         Function<Disturbance, Noise.Sighting> disturbAndCompare = disturbance -> {
@@ -64,25 +54,23 @@ final class UnsteadyFacts {
             boolean kernelsAgree = withoutUnsteadyFacts(patched).equals(withoutUnsteadyFacts(base));
             return Noise.Sighting.of(kernelsAgree);
         };
-        // decide() tries the disturbances until the kernels agree. The difference is real if they never do.
         return !Noise.decide(Disturbance.FEW.stream(), disturbAndCompare, stop).isReal();
     }
 
-    /** Runs the program once on each kernel, with a disturbance. */
     private void runDisturbed(Disturbance disturbance) {
-        // An earlier program allocates and frees pages, so that our program gets other page frames.
+        // An earlier program allocates and frees pages, so that ours gets other frames.
         List<Program> earlier = List.of(disturbance.allocatingProgram(program.setup()));
         for (KernelOutcomes kernel : kernels) {
             recordOutcome(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
         }
     }
 
-    /** Adds a run's outcome to those of its kernel, and updates {@link #unsteadyFacts}. Ignores an unfinished run. */
+    /** Ignores an unfinished run. */
     private void recordOutcome(KernelOutcomes kernel, Outcome run) {
         if (run.failure() != null || run.whyAbandoned() != null) {
             return;
         }
-        // A disturbed program starts with an extra sleep. Skip it: our own calls are the last ones. Numbers start at 1.
+        // A disturbed program starts with an extra sleep, so our own calls are the last ones.
         int lastOwnCall = run.program().calls().size();
         int firstOwnCall = lastOwnCall - program.calls().size() + 1;
         List<Integer> ownCallNumbers =
@@ -96,7 +84,6 @@ final class UnsteadyFacts {
         }
     }
 
-    /** Returns the distinct outcomes without their unsteady facts, each as a map from a fact to its values. */
     private Set<Map<Fact, List<String>>> withoutUnsteadyFacts(List<RunOutcome> outcomes) {
         Set<Map<Fact, List<String>>> steadyOutcomes = new HashSet<>();
         for (RunOutcome outcome : outcomes) {

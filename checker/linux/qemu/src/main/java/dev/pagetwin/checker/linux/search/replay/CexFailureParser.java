@@ -29,10 +29,7 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class CexFailureParser {
-    /**
-     * The field {@code value}, such as {@code wrong_tags page=3 granule=0 found=0 allowed=5,7}. A granule is the 16
-     * bytes that share one MTE tag. The limits on digits keep the numbers from overflowing.
-     */
+    /** The field {@code value}. The limits on digits keep the numbers from overflowing. */
     private static final Pattern MISMATCH = Pattern.compile("(?<kind>\\S+)"
             + " page=(?<page>\\d{1,4})"
             + " granule=(?<granule>\\d{1,3})"
@@ -41,7 +38,6 @@ final class CexFailureParser {
 
     private static final int MAX_LEAK_AMOUNT = 999_999_999;
 
-    /** A regex for the vertical bar before a line of detail. */
     private static final String DETAIL_PREFIX = "^\\| ?";
 
     private final CexLineReader reader;
@@ -50,12 +46,11 @@ final class CexFailureParser {
         this.reader = reader;
     }
 
-    /** Reads the rest of the file, which describes how {@code program} failed. {@code pageSize} is in bytes. */
+    /** {@code pageSize} is in bytes. */
     Failure parse(Program program, int pageSize) {
         Failure.Source source = parseEnum(Failure.Source.values(), reader.readField("oracle"));
-        // The title of a crash may name the task that crashed. Remove that name.
+        // The title of a crash may name the task that crashed.
         String title = Headlines.withoutTask(reader.readField("failure"));
-        // "WARNING in unuse_pte" gives the kind WARNING and the subject unuse_pte. Some titles name a broken rule.
         Failure fromTitle = Failure.parseTitle(source, title);
         int call = reader.readNumberField("call", program.calls().size());
         String message = reader.readField("message");
@@ -81,7 +76,6 @@ final class CexFailureParser {
         return failure.withLeakCounterFromSubject(pageSize);
     }
 
-    /** The lines of detail: a report, which may be followed by a heading and the stacks of racing calls. */
     private record Detail(String report, List<String> raceStacks) {}
 
     private Detail readDetail() {

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.linux.search.replay;
 import java.util.List;
 
 /**
- * Reads a counterexample file line by line. A <em>field</em> is a line with a key and a value, such as
- * {@code pagesize 4096}. After an {@link IllegalArgumentException}, {@link #lineNumber} tells the faulty line.
+ * Reads a counterexample file by lines, such as the field {@code pagesize 4096}. After an
+ * {@link IllegalArgumentException}, {@link #lineNumber} tells the faulty line.
  */
 final class CexLineReader {
     private final List<String> lines;
@@ -24,7 +24,7 @@ final class CexLineReader {
         return linesRead >= lines.size();
     }
 
-    /** Returns the next line without reading it. After the last line, returns words that suit an error message. */
+    /** After the last line, returns words that suit an error message. */
     String peek() {
         return isAtEndOfFile() ? "the end of the file" : lines.get(linesRead);
     }
@@ -35,7 +35,6 @@ final class CexLineReader {
         return line;
     }
 
-    /** Reads a line that must start with {@code start}, as a whole word. Returns the whole line. */
     String readLineStartingWith(String start) {
         String line = readLine();
         if (!line.equals(start) && !line.startsWith(start + " ")) {
@@ -44,12 +43,10 @@ final class CexLineReader {
         return line;
     }
 
-    /** Reads a field that must have this key, and returns its value. */
     String readField(String key) {
         return readLineStartingWith(key).substring(key.length()).strip();
     }
 
-    /** Reads a field whose value is a number from 0 to {@code max}. */
     int readNumberField(String key, int max) {
         String text = readField(key);
         if (!text.matches("\\d{1,9}") || Integer.parseInt(text) > max) {

@@ -15,9 +15,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * A counterexample for a whole kernel: programs of system calls, and how a kernel failed on the last of them. This
- * record prints its file, and {@link KernelCexParser} reads it. The file has three parts, separated by lines of
- * {@code ---}:
+ * A counterexample for a whole kernel. Its file has three parts, separated by lines of {@code ---}:
  *
  * <ol>
  *   <li>The header: the line {@code cex syscalls 1}, and the fields {@code kernel}, {@code pagesize} and
@@ -29,14 +27,11 @@ import java.util.stream.Collectors;
  *       and then lines of detail, each after a vertical bar.
  * </ol>
  *
- * @param kernel the kernel's release
  * @param pageSize in bytes
- * @param replay the command line that runs the counterexample again. The constructor rebuilds it from its options, so
- *     that a hostile file cannot smuggle shell commands into it
- * @param finding the programs and the failure
+ * @param replay the constructor rebuilds this command from its options, so that a hostile file cannot smuggle shell
+ *     commands into it
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
-    /** The first line of the file. */
     static final String MAGIC = "cex syscalls 1";
 
     static final String SEPARATOR = "---";
@@ -45,18 +40,12 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         replay = ReplayLine.sanitize(replay);
     }
 
-    /**
-     * Whether a text is in this format. The alternative is the format of counterexamples for pagetwin's Java models.
-     */
+    /** Tells this format from that of the Java model's counterexamples. */
     public static boolean recognizes(String text) {
         return text.startsWith("cex syscalls");
     }
 
-    /**
-     * Returns the kernel settings that the replay command makes with {@code --set}.
-     *
-     * @throws BadInput if one of them is malformed
-     */
+    /** @throws BadInput if one of them is malformed */
     public List<Setting> settings() {
         return Setting.parse(ReplayLine.argumentsOf(replay, "--set"));
     }
@@ -66,15 +55,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return new KernelCex(kernel, pageSize, ReplayLine.withoutHostPaths(replay), finding);
     }
 
-    /**
-     * Returns the lines of all programs of a finding, with a heading for each program if there are several. Reports use
-     * this form; the counterexample's file has no headings.
-     */
+    /** For reports. The counterexample's file has no headings. */
     public static List<String> listingWithHeadings(Finding finding) {
         return listingWithHeadings(finding, listing(finding.program()));
     }
 
-    /** Like {@link #listingWithHeadings(Finding)}, with the given lines for the failing program. */
     public static List<String> listingWithHeadings(Finding finding, List<String> failingListing) {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < finding.earlier().size(); i++) {
@@ -86,10 +71,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return lines;
     }
 
-    /**
-     * Returns the lines to print above the program at an index. If the finding has several programs, that is one line,
-     * such as "Program 2 follows in the same boot, and fails:". A single program needs no heading, so there are none.
-     */
+    /** Empty for a single program, which needs no heading. */
     public static List<String> headingLines(Finding finding, int index) {
         if (finding.earlier().isEmpty()) {
             return List.of();
@@ -100,7 +82,6 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return List.of("Program " + (index + 1) + role);
     }
 
-    /** The setup, and a numbered line for each call. */
     public static List<String> listing(Program program) {
         List<String> lines = new ArrayList<>(List.of("     " + program.setup()));
         int number = 1;
@@ -110,12 +91,10 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return lines;
     }
 
-    /** The text of the file. */
     public String print() {
         return print(listing(finding.program()));
     }
 
-    /** The text of the file for a report, with the given lines for the failing program. */
     public String print(List<String> failingListing) {
         Failure failure = finding.failure();
         List<String> lines = new ArrayList<>(
@@ -139,28 +118,20 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return String.join("\n", lines) + "\n";
     }
 
-    /** Returns the value of the field {@code value}, which describes a wrong value, such as a tag or a result. */
     private static String printMismatch(Violation.Mismatch mismatch) {
         String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
         return Output.lowerCaseName(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule()
                 + " found=" + mismatch.found() + " allowed=" + allowed;
     }
 
-    /**
-     * The inverse of {@link #print()}.
-     *
-     * @param fileName the name by which error messages refer to the text
-     * @throws BadInput with the file's name, the line, what was found and what was expected
-     */
+    /** @throws BadInput with the file's name, the line, what was found and what was expected */
     public static KernelCex parse(String fileName, String text) {
         return parse(fileName, text.lines().toList(), IntUnaryOperator.identity());
     }
 
     /**
-     * Parses the lines of a counterexample.
+     * {@code toFileLineNumber} maps line numbers, which differ if the counterexample is embedded in a mail.
      *
-     * @param toFileLineNumber maps the number of a line to its number in the file, which differs if the counterexample
-     *     is embedded in a mail
      * @throws BadInput if the lines are malformed
      */
     public static KernelCex parse(String fileName, List<String> lines, IntUnaryOperator toFileLineNumber) {

@@ -13,17 +13,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses a counterexample file into a {@link KernelCex}. The file has three parts, separated by lines of {@code ---}:
- * a header, one or more programs of system calls, and a description of how the kernel failed. Each program is a
- * {@code setup} line with its settings, followed by numbered calls. {@link CexFailureParser} reads the last part.
- *
- * <p>A file may come from anyone, so all of it is checked. On an error the parser throws
+ * Parses a {@link KernelCex}. A file may come from anyone, so all of it is checked. Throws
  * {@link IllegalArgumentException}.
  */
 final class KernelCexParser {
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
 
-    /** A regex for the number before a call, such as the 12 in {@code 12  mmap}. */
     private static final String CALL_NUMBER = "^\\s*\\d+";
 
     private final CexLineReader reader;
@@ -32,7 +27,6 @@ final class KernelCexParser {
         this.reader = reader;
     }
 
-    /** Reads the whole file. */
     KernelCex parse() {
         reader.readLineStartingWith(KernelCex.MAGIC);
         String kernel = reader.readField("kernel");
@@ -61,11 +55,6 @@ final class KernelCexParser {
         return Integer.parseInt(text);
     }
 
-    /**
-     * Reads a setup and its calls.
-     *
-     * @param before the program that runs before this one, or null
-     */
     private Program readProgram(@Nullable Program before) {
         Call setup = Program.parse(reader.readLine()).setup();
         // All programs run in one boot, so they must agree on the settings that are fixed at boot.
@@ -83,16 +72,11 @@ final class KernelCexParser {
         return program;
     }
 
-    /**
-     * Throws if a call makes no sense for the VMAs that exist at that point, according to pagetwin's specification of
-     * the system calls.
-     */
     private void requireDefined(Program program, int firstCallLine) {
         int line = firstCallLine;
         Memory memory = Memory.initial(program.setup());
-        // A step is one call, or several calls that race.
         for (Step step : program.steps()) {
-            // Predict the VMAs after the step. The result is null if the specification does not define the step.
+            // Null if the specification does not define the step.
             memory = step.predictVmas(memory);
             if (memory == null) {
                 throw reader.errorAt(

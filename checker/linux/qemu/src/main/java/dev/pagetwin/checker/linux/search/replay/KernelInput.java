@@ -9,32 +9,23 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A saved counterexample that is to be replayed on a real kernel. There are two formats: {@link Calls} holds system
- * calls on which a kernel has failed, and {@link Steps} holds steps on which pagetwin's Java model has failed.
- */
+/** A saved counterexample: {@link Calls} on which a kernel has failed, or {@link Steps} on which the Java model has. */
 public sealed interface KernelInput {
 
-    /** The name of the file, for reports. */
     String name();
 
-    /** Returns the counterexample in the text format of its file. */
     String text();
 
-    /** Returns the kernel's failure that the file records. Null for {@link Steps}, which record none. */
+    /** Null for {@link Steps}, which record none. */
     default @Nullable Failure recordedFailure() {
         return null;
     }
 
-    /**
-     * Whether the counterexample's last step stands for one of these kernel functions. The last step is the one at
-     * which the bug shows. Always false for {@link Calls}.
-     */
+    /** The bug shows at the last step. Always false for {@link Calls}. */
     default boolean lastStepModelsOneOf(Set<String> functions) {
         return false;
     }
 
-    /** A counterexample that was found on a real kernel: a program of system calls. */
     record Calls(String name, KernelCex cex) implements KernelInput {
         @Override
         public String text() {
@@ -47,7 +38,6 @@ public sealed interface KernelInput {
         }
     }
 
-    /** A counterexample that was found in the Java model: a list of the model's steps, each an {@link Op}. */
     record Steps(String name, Counterexample cex) implements KernelInput {
         @Override
         public String text() {

@@ -11,15 +11,13 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Builds the command line that replays a counterexample, such as
- * {@code pagetwin linux replay --kernel Image --debug bug.cex}. A counterexample's file records that command, and
- * people paste it into a shell. But the file may come from anyone. So only the options that select a kernel are kept,
- * and a value with unsafe characters is replaced by a placeholder such as {@code IMAGE}.
+ * Rebuilds a counterexample's replay command, which people paste into a shell. The file may come from anyone, so only
+ * the options that select a kernel are kept, and unsafe values become placeholders such as {@code IMAGE}.
  */
 final class ReplayLine {
     private static final String COMMAND = "pagetwin linux replay";
 
-    /** The start of a recorded command. Versions before 4.0 had no word "linux". */
+    /** Versions before 4.0 had no word "linux". */
     private static final Pattern RECORDED_START = Pattern.compile("pagetwin (linux )?replay ");
 
     /** The options with a value that are kept, each with the word that replaces an unsafe value. */
@@ -32,26 +30,18 @@ final class ReplayLine {
             "--patch", "SERIES",
             "--config", "FILE");
 
-    /** The word that replaces an unsafe name of the counterexample's file. */
     private static final String FILE_PLACEHOLDER = "FILE.cex";
 
-    /**
-     * One word as the shell splits it, such as {@code 'a b'c}. Its pieces are strings in single quotes, characters
-     * escaped by a backslash, and other characters that are not white space.
-     */
+    /** One word as the shell splits it, such as {@code 'a b'c}. */
     private static final Pattern SHELL_WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
 
     private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[\\w./=+-]+");
 
-    /**
-     * A value that is safe within single quotes: a lone dash, or letters, digits, spaces and harmless punctuation. A
-     * longer value must not begin with a dash, like an option, or with an at sign, like a file of arguments.
-     */
+    /** Safe within single quotes. A value must not begin like an option (dash) or a file of arguments (at sign). */
     private static final Pattern SAFE_VALUE = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
 
     private ReplayLine() {}
 
-    /** Returns a recorded replay command in a form that is safe to paste. */
     static String sanitize(String recorded) {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
@@ -87,8 +77,7 @@ final class ReplayLine {
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
             String placeholder = PLACEHOLDERS.get(option);
-            // An absolute path begins with a slash, perhaps after a quote. The path of --set is in the guest, so it
-            // stays.
+            // The path of --set is in the guest, so it stays.
             if (placeholder != null && !option.equals("--set") && words.get(i).matches("'?/.*")) {
                 words.set(i, placeholder);
             }
@@ -109,7 +98,6 @@ final class ReplayLine {
         return SHELL_WORD.matcher(text).results().map(MatchResult::group).toList();
     }
 
-    /** Returns a word quoted for the shell, or the placeholder if the word is not safe. */
     private static String quoteOrReplace(String word, String placeholder) {
         String value = word.matches("'.*'") ? word.substring(1, word.length() - 1) : word;
         if (!SAFE_VALUE.matcher(value).matches()) {

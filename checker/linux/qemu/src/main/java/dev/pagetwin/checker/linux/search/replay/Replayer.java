@@ -21,28 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Replays a saved counterexample on a kernel. A counterexample that consists of system calls runs as it is. One that
- * consists of steps of pagetwin's Java model is first translated into system calls, by {@link StepReplay}.
- *
- * @param runner runs the kernel under test
- * @param unpatchedRunner runs the kernel without the patch, or is null. A call that works only on that kernel is a
- *     <em>regression</em>
- * @param features what the kernel under test supports
- */
+/** Replays a counterexample on a kernel. Steps of the model are first translated by {@link StepReplay}. */
 public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabilities features) {
-    /** The reason for skipping a test of a slab leak, on a kernel that cannot count its slab objects. */
     public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
     /**
-     * The result of a replay.
-     *
-     * @param end whether the replay passed (COMPLETED), failed (DIVERGED), ended early (ABANDONED) or was skipped
-     *     (NOT_APPLICABLE)
-     * @param message what was tested, or why the replay ended early or was skipped. After a failure it is empty, except
-     *     that a replay of steps describes the failure
-     * @param failures the failures that showed, even if the file records a different one. Empty unless the replay
-     *     failed
+     * {@code message} says what was tested, or why not. {@code failures} may differ from the one that the file records.
      */
     public record Result(ReplayEnd end, String message, List<Finding> failures) {
         Result(ReplayEnd end, String message) {
@@ -51,12 +35,11 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
     }
 
     /**
-     * Replays a counterexample. If it has a race or an injected allocation failure, the right timing may differ on this
-     * kernel. So if the recorded failure does not show, the replay tries other values of {@code delay} (when the racing
-     * call is preempted) and {@code fail-nth} (which allocation fails).
+     * The timing of a race or an injected failure may differ on this kernel, so others are tried if the failure does
+     * not show.
      *
-     * @param codeOfInterest kernel instructions, such as those that a patch changes. Other timings are tried only if
-     *     the last program runs some of them. With {@link Code#NONE}, that restriction does not apply
+     * @param codeOfInterest other timings are tried only if the last program runs some of it, or if it is
+     *     {@link Code#NONE}
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot
      */
@@ -77,7 +60,6 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
         };
     }
 
-    /** A feature that a counterexample needs and this kernel lacks, or null. */
     private @Nullable String missingRequirement(KernelCex cex) {
         for (Program program : cex.finding().programs()) {
             Feature missing = features.missingFeatureFor(program);
@@ -105,8 +87,6 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
     }
 
     /**
-     * Returns the programs of system calls that {@link #replay} runs for a counterexample.
-     *
      * @throws IllegalArgumentException if its steps cannot be translated into system calls. A replay reports such a
      *     counterexample as SKIP
      */
@@ -123,23 +103,16 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
         };
     }
 
-    /** Returns a regression that the recorded programs show, or null if there is none. */
     private @Nullable Finding findRegression(Finding recorded, Outcome outcome) {
         Runner unpatched = unpatchedRunner;
         if (unpatched != null) {
             return new PatchComparison(runner, unpatched).findRegression(recorded.earlier(), recorded.program());
         }
-        // With no kernel to compare with, a new regression cannot be found. But if the file records one, this run may
-        // show the same wrong value or early end again.
+        // Without a base no new regression can be found, but a recorded one may show again.
         return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
     }
 
-    /**
-     * Returns the result of a replay in which nothing failed. The replay counts as skipped if the file records a slab
-     * leak, and this kernel cannot count slab objects.
-     *
-     * @param otherTimingsNote the end of the message, which says how many other timings were tried
-     */
+    /** Counts as skipped if the file records a slab leak, and this kernel cannot count slab objects. */
     private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
         if (!features.countsSlabs() && cex.finding().failure().isSlabLeak()) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
@@ -148,7 +121,6 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
         if (whyAbandoned != null) {
             return new Result(ReplayEnd.ABANDONED, whyAbandoned);
         }
-        // In an unchecked program, the specification does not predict the results of the calls.
         String tested = outcome.program().uses(Arg.UNCHECKED)
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";

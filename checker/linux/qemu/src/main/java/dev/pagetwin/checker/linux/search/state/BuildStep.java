@@ -3,23 +3,20 @@ package dev.pagetwin.checker.linux.search.state;
 import java.util.Locale;
 
 /**
- * One step in building a start state, such as a call or an eviction. Each value in {@code dimensions.txt} lists its
- * steps after the keyword {@code steps}. A <em>halved</em> state gives one of its values to only half of the pages.
+ * An item of {@code steps} in {@code dimensions.txt}. A halved state gives one of its values to only half of the pages.
  *
- * @param scope which pages the step acts on
  * @param move the call of an {@link Action#CALL}; otherwise {@link Move#NO_CALL}
  */
 public record BuildStep(Scope scope, Action action, Move move) {
-    /** The pages that a step acts on. */
     public enum Scope {
         /** The pages that have the step's value: one half if the state halves its dimension, and else all. */
         OWN,
-        /** The half that does not have the value of the halved dimension. If no dimension is halved, the lower half. */
+        /** The half that lacks the value of the halved dimension; the lower half if none is halved. */
         REST,
         BOTH
     }
 
-    /** The kind of a step. The head of {@code dimensions.txt} describes the macros. */
+    /** The head of {@code dimensions.txt} describes the macros. */
     public enum Action {
         CALL,
         WRITE,

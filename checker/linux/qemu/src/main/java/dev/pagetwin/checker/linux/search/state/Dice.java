@@ -15,17 +15,14 @@ public final class Dice {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Draws a number from 0 to {@code bound - 1}. */
     public int below(int bound) {
         return random.nextInt(bound);
     }
 
-    /** Returns true one time in {@code n}. */
     public boolean oneIn(int n) {
         return below(n) == 0;
     }
 
-    /** Returns true in {@code times} of {@code outOf} draws. */
     public boolean timesOutOf(int times, int outOf) {
         return below(outOf) < times;
     }
@@ -35,7 +32,6 @@ public final class Dice {
         return below(100) < 100 * probability;
     }
 
-    /** Draws one of the values. A value that is listed twice is twice as likely. */
     public int of(int... values) {
         return values[below(values.length)];
     }
@@ -49,7 +45,6 @@ public final class Dice {
         return Math.min(max, (int) StrictMath.pow(max + 1, random.nextDouble()));
     }
 
-    /** Draws an index, with a probability in proportion to its weight. */
     public int weighted(int... weights) {
         int left = below(IntStream.of(weights).sum());
         int index = 0;
@@ -68,12 +63,10 @@ public final class Dice {
         return copy;
     }
 
-    /** Draws a seed for another generator. */
     public long nextSeed() {
         return random.nextLong();
     }
 
-    /** Returns a new generator, seeded by one draw from this one. */
     public Dice split() {
         return new Dice(nextSeed());
     }

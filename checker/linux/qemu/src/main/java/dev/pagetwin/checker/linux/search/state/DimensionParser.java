@@ -6,8 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Parses {@code dimensions.txt}, which lists the properties of the pages with which a kernel test can begin. Each
- * property is a {@link Dimension}, and has several values. The indentation says what a line is:
+ * Parses {@code dimensions.txt}. The indentation says what a line is:
  *
  * <pre>{@code
  * folio page
@@ -31,11 +30,7 @@ final class DimensionParser {
 
     private DimensionParser() {}
 
-    /**
-     * Returns the dimensions in the order of the file.
-     *
-     * @throws IllegalArgumentException if a line has an unknown keyword or call
-     */
+    /** @throws IllegalArgumentException if a line has an unknown keyword or call */
     static List<Dimension> parse(String text) {
         DimensionParser parser = new DimensionParser();
         for (String line : text.lines().toList()) {
@@ -75,10 +70,7 @@ final class DimensionParser {
         dimensions.get(dimension).values().add(value);
     }
 
-    /**
-     * Parses a keyword and its items, which are separated by semicolons. An item may begin with a <em>guard</em> in
-     * brackets, which lists the conditions under which the item applies.
-     */
+    /** Items are separated by semicolons, and each may begin with a guard in brackets. */
     private void addItems(String line) {
         String[] keywordAndItems = line.split(" ", 2);
         for (String item : keywordAndItems[1].split("; ")) {

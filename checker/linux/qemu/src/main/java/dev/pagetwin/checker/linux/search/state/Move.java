@@ -10,34 +10,23 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Locale;
 
 /**
- * A call that the search for kernel bugs can try, such as "mprotect the head page". The name is meant like a move in a
- * game: most moves do not relocate any pages.
- *
- * <p>Each test is about one folio. A move gives its pages relative to that folio, so it can be made wherever the folio
- * is mapped. {@link AddressSpace#place} turns it into a call with real addresses. A move is written like
- * {@code mremap dontunmap=yes head far}: the call, the part of the folio, and the destination.
- *
- * @param part the pages of the folio that the call acts on
- * @param to where the pages go, for a call such as mremap. Other calls ignore it
+ * A call whose pages are relative to the folio, so that it can be made wherever that is mapped. It is written like
+ * {@code mremap dontunmap=yes head far}: the call, the part, and the destination, which most calls ignore.
  */
 public record Move(Call call, Part part, Destination to) {
-    /** Stands for making no call. A test of this move only prepares the pages, and checks their contents. */
+    /** Stands for making no call. Its test only prepares the pages, and checks their contents. */
     public static final Move NO_CALL = of(Call.of(CallType.SLEEP), Part.WHOLE);
 
-    /** Where a call such as mremap puts the pages. */
     public enum Destination {
         /** The address range directly after the place where the folio was first mapped. */
         BESIDE,
-        /** A range further away, which is not aligned to the folio's size. Like BESIDE if the test has none. */
+        /** A range further away, not aligned to the folio's size. Like BESIDE if the test has none. */
         FAR,
         /** No other range: mremap grows the VMA in place, and userfaultfd puts a page at the other end of the folio. */
         WITHIN
     }
 
-    /**
-     * A regex for a space before a word without "=". Such a word is a part or a destination. The regex splits
-     * {@code mremap dontunmap=yes head far} into {@code mremap dontunmap=yes}, {@code head} and {@code far}.
-     */
+    /** Splits {@code mremap dontunmap=yes head far} into {@code mremap dontunmap=yes}, {@code head} and {@code far}. */
     private static final String SPACE_BEFORE_BARE_WORD = " (?=[a-z]+( |$))";
 
     public static Move of(Call call, Part part) {
@@ -45,7 +34,7 @@ public record Move(Call call, Part part, Destination to) {
     }
 
     /**
-     * The inverse of {@link #toString}. The part and the destination may be left out.
+     * The part and the destination may be left out.
      *
      * @throws IllegalArgumentException if the call, the part or the destination does not exist
      */
@@ -61,7 +50,6 @@ public record Move(Call call, Part part, Destination to) {
         return call.type();
     }
 
-    /** Whether this type of call has a flag, such as {@code SLOW}, in the table of calls. */
     public boolean has(CallRow.Flag flag) {
         return CallTable.row(type()).has(flag);
     }
@@ -75,7 +63,7 @@ public record Move(Call call, Part part, Destination to) {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.KILL);
     }
 
-    /** Returns the call as process 0 would make it. Use it to group moves that differ only in process and pages. */
+    /** For grouping moves that differ only in process and pages. */
     public Call callByProcessZero() {
         return call.with(Arg.MM, 0);
     }

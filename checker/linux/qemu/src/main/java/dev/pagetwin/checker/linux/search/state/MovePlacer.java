@@ -11,11 +11,9 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.List;
 
 /**
- * Turns a {@link Move} into a call with real page numbers. A move names its pages relative to the folio under test, as
- * in "mprotect the head page".
+ * Turns a {@link Move} into a call with real page numbers.
  *
- * <p>A call such as mremap also needs a destination. The test's program has up to three <em>windows</em>, which are
- * address ranges of the folio's size. Addresses ({@code va}) are page numbers. For a folio of 4 pages:
+ * <p>Addresses ({@code va}) are page numbers. For a folio of 4 pages:
  *
  * <pre>
  * pages 0 to 3    where the folio is at first
@@ -23,29 +21,18 @@ import java.util.List;
  * pages 9 to 12   the destination FAR, which is not aligned to the folio's size
  * </pre>
  *
- * <p>{@link Call#with} ignores an argument that the call does not take. So this class simply sets every argument on
- * every call.
- *
- * @param mapping the windows, and the mmap that first mapped the folio
- * @param memory the processes and VMAs that the specification predicts before the move
- * @param earlierCalls the calls that led to that state
+ * @param memory the specification's state before the move
  */
 record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
-    /** Indexes in {@link Mapping#windows}. */
     private static final int BESIDE_WINDOW = 1, FAR_WINDOW = 2;
 
-    /** The value of an argument that a call leaves out. */
     private static final int DEFAULT_VALUE = 0;
 
-    /** The number of pages to which an access to a very large folio is cut, to save time. */
+    /** An access to a very large folio is cut to this length, to save time. */
     private static final int SHORTENED_ACCESS_PAGES = 2;
 
-    /**
-     * Returns the call for a move, with the error that it must return, if any. {@code folio} is where the folio is now.
-     */
     Call place(Move move, Range folio) {
         if (move.part() == Part.GIVEN) {
-            // The call's own arguments name its pages already.
             return move.call();
         }
         Call call = move.type() == CallType.MMAP ? variantOfFirstMmap(move.call()) : move.call();
@@ -58,9 +45,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     }
 
     /**
-     * Returns the mmap that first mapped the folio, changed in each argument that {@code changes} has. For example, the
-     * move {@code mmap mte=yes} maps an untagged folio again with tags. If the folio had tags already, that would
-     * change nothing, so it is mapped without tags instead.
+     * Returns the folio's first mmap with the arguments of {@code changes}. If {@code mmap mte=yes} would change
+     * nothing, the folio is mapped without tags instead.
      */
     private Call variantOfFirstMmap(Call changes) {
         Call mmap = mapping.mmap();
@@ -74,7 +60,6 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return mmap;
     }
 
-    /** Fills in the call's pages, its file offset and its destination. */
     private Call withAddresses(Call call, Move move, Range folio) {
         Range range = pagesOf(move, folio);
         int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
@@ -85,7 +70,6 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
                 .with(Arg.TO, to);
     }
 
-    /** Returns the pages that a move acts on. */
     private Range pagesOf(Move move, Range folio) {
         int size = folio.len();
         Range range = switch (move.part()) {
@@ -103,12 +87,10 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return range;
     }
 
-    /** Returns the folio without its first and last quarter. */
     private static Range middleHalf(Range folio) {
         return new Range(folio.mm(), folio.va() + folio.len() / 4, (folio.len() + 1) / 2);
     }
 
-    /** Returns the pages right after the first window. They start earlier if the program has too few addresses. */
     private Range rangeAfterFirstWindow(Range folio) {
         int size = folio.len();
         int endOfFirstWindow = size;
@@ -116,18 +98,17 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return new Range(folio.mm(), Math.min(endOfFirstWindow, lastPossibleStart), size);
     }
 
-    /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
+    /** In pages. */
     private static int fileOffset(Move move, Range range, Range folio, Vma vma) {
         if (vma.fileBacked()) {
             return vma.offset();
         }
-        // No file is mapped here. Pretend that the file begins with the folio, so that the folio's third page has
-        // offset 2. NEXT does not follow the folio when that moves, so it counts from the first window, at page 0.
+        // No file is mapped here, so pretend that one begins with the folio. NEXT does not follow a folio that moves,
+        // so it counts from page 0.
         int startOfFile = move.part() == Part.NEXT ? 0 : folio.va();
         return range.va() - startOfFile;
     }
 
-    /** Returns the page to which a move takes {@code range}. Calls that move no pages ignore it. */
     private int destination(Move move, Range range, Range folio) {
         int indexInFolio = range.va() - folio.va();
         return switch (move.to()) {
@@ -143,16 +124,12 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         };
     }
 
-    /**
-     * Returns the first page of the window to which the folio goes. Normally that is the window with this index, or the
-     * last window if there are fewer. If the folio is there already, it goes back to the first window, at page 0.
-     */
+    /** A folio that is in that window already goes back to the first, at page 0. */
     private int destinationWindowStart(int index, Range folio) {
         int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));
         return va == folio.va() ? 0 : va;
     }
 
-    /** Fills in the arguments that only a few calls take: those of mremap, migration, fork and swap devices. */
     private Call withOtherArgs(Call call, Move move) {
         int pagesToGrow = move.to() == Move.Destination.WITHIN ? 1 : 0;
         int swapDevice =
@@ -163,7 +140,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
                 .with(Arg.SWAP, swapDevice);
     }
 
-    /** Migrations go to NUMA node 1, then to node 0, then to 1 again and so on, so that each one moves the pages. */
+    /** Alternates between nodes 1 and 0, so that each migration moves the pages. */
     private int nextMigrationNode() {
         long migrations = earlierCalls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)
@@ -172,10 +149,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return lastWentToNode1 ? 0 : 1;
     }
 
-    /**
-     * Returns the number for the child of a fork: the lowest number that is not in use. If all are in use, the highest
-     * number is returned.
-     */
+    /** If all numbers are in use, returns the highest. */
     private int freeProcessNumber() {
         int mm = 0;
         while (mm < Memory.PROCESSES - 1 && memory.isAlive(mm)) {

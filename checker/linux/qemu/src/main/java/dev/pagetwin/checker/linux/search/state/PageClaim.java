@@ -6,17 +6,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the kernel should report about one page once a start state is built, such as that it is a THP. It shows that the
- * state is really the intended one. Each claim is a word after {@code shows} in {@code dimensions.txt}.
- *
- * @param property see {@link PageState#has}
- * @param expected whether the page should have the property
+ * What the kernel should report about one page, to confirm that a start state is the intended one. Each claim is a word
+ * after {@code shows} in {@code dimensions.txt}.
  */
 public record PageClaim(Page page, String property, boolean expected) {
     /** The positions of the pages in an observation; see {@link PageReports#samples}. */
     private static final int HEAD_SAMPLE = 0, MIDDLE_SAMPLE = 1, TAIL_SAMPLE = 2;
 
-    /** The page of the folio that a claim is about. */
     public enum Page {
         HEAD,
         MIDDLE,
@@ -35,7 +31,6 @@ public record PageClaim(Page page, String property, boolean expected) {
         return new PageClaim(page, parts[parts.length - 1], !negated);
     }
 
-    /** Whether the observed pages of a state confirm the claim. */
     boolean holds(StartState state, List<PageState> observed) {
         int sample = switch (page) {
             case HEAD -> HEAD_SAMPLE;

@@ -9,28 +9,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A test program with one race. A first thread makes a call. After {@link Arg#DELAY} instructions it is interrupted,
- * and a second thread makes one or more calls. The program consists of the first four components, in their order.
+ * A program with one race: after {@link Arg#DELAY} instructions a call is interrupted, and a second thread makes one or
+ * more calls. The program is the first four components, in their order.
  *
- * @param prefix the settings, and the calls that lead up to the race. A snapshot of the VM is taken after them
+ * @param prefix a snapshot of the VM is taken after it
  * @param calls the interrupted call, with its {@link Arg#DELAY}, followed by the calls of the second thread
- * @param observation the calls that report the states of the pages after the race
- * @param readBack the calls that then swap the pages out and read them back
- * @param unchecked whether the specification leaves the race's results open. Other checks, such as those for crashes,
- *     TLB rules and invariants, still apply
+ * @param unchecked whether the specification leaves the results open. The other checks still apply
  */
 public record Race(Program prefix, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
-    /**
-     * A dummy race of two sleeps, with which each prefix begins. The executor, which makes the calls inside the guest,
-     * needs this: after a snapshot, it can run a race only if the program has had a race before.
-     */
+    /** Begins each prefix: after a snapshot, the executor can run a race only if the program has had one before. */
     public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
-    /**
-     * Builds a race that follows the program of {@code from}. Returns null if the calls cannot run concurrently, or if
-     * no process is alive afterwards.
-     */
+    /** Returns null if the calls cannot run concurrently, or if no process is alive afterwards. */
     public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
         List<Call> racing = new ArrayList<>(calls);
         // race=N on a call means that it races against the N calls that follow it.
@@ -52,9 +43,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
     }
 
     /**
-     * Returns a program's settings, adapted to a number of CPUs. With two CPUs, kernel memory is charged to the cgroup
-     * too ({@link Arg#KMEM}). Page tables and stacks could then use up the cgroup's memory limit, so the limit is
-     * removed.
+     * With two CPUs, page tables and stacks are charged to the cgroup too and could use up its limit, so it gets none.
      */
     public static Call onCpus(Call setup, int cpus) {
         return cpus == 1
@@ -62,13 +51,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
                 : setup.with(Arg.CPUS, cpus).with(Arg.KMEM, true).with(Arg.LIMIT, 0);
     }
 
-    /**
-     * Returns this race with other timing.
-     *
-     * @param delay the first call is interrupted after this many instructions
-     * @param resume on one CPU, the second call is interrupted in turn after this many instructions, and the first
-     *     thread continues. With 0, the second call is not interrupted
-     */
+    /** @param resume on one CPU, the instructions after which the second call is interrupted in turn; 0 for never */
     public Race withTiming(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
@@ -94,7 +77,6 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
         return prefix.calls().size() + 1;
     }
 
-    /** The prefix, the race and its observation. */
     public Program programWithoutReadBack() {
         return new Program(prefix.setup().with(Arg.UNCHECKED, unchecked), prefix.calls())
                 .followedBy(calls)

@@ -13,26 +13,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds the calls that end a kernel test, the <em>read-back</em>. They swap the pages out and read them again. If the
- * kernel has lost a dirty bit or an MTE tag, the reads then return other contents than the specification predicts.
- *
- * <p>A test is about one folio. Its program has a few address ranges of the folio's size, the <em>windows</em>, between
- * which calls such as mremap can move the folio. To save time, only a few sample pages of each window are read.
- *
- * <p>Some calls make sense only for some VMAs. Such a call is added only if {@link Memory#defines} it, which means that
- * the specification says what the call must do.
+ * Builds the read-back, the calls that end a test: they swap the pages out and read them again, which shows a lost
+ * dirty bit or tag. To save time, only sample pages of each window are read.
  */
 final class ReadBackCalls {
-    /** The byte that is stored to test whether a page is write-protected. The tested calls never store this value. */
+    /** The tested calls never store this value. */
     private static final int WRITE_TEST_DATA = 41;
 
-    /** The test's program so far. */
     private final AddressSpace space;
 
-    /** The specification's state at the end of the test, before the read-back. */
     private final Memory memory;
 
-    /** The call that first mapped the folio. */
     private final Call firstMmap;
 
     ReadBackCalls(AddressSpace space, Call firstMmap) {
@@ -41,7 +32,6 @@ final class ReadBackCalls {
         this.firstMmap = firstMmap;
     }
 
-    /** Returns all calls of the read-back, in order. */
     List<Call> build() {
         List<Integer> processes = space.processes();
         List<Range> windows = space.windows().usedWindows();
@@ -67,21 +57,15 @@ final class ReadBackCalls {
         return calls;
     }
 
-    /** Chooses the call that checks the kernel's accounting of huge or locked pages. */
     private CallType accountingCheck() {
         if (memory.usesHugetlb() || memory.isUnchecked()) {
             // Unmap everything, and see what VmLck and HugetlbPages still count. That needs no prediction.
             return CallType.MUNMAP_ALL;
         }
-        // Read VmLck from /proc/self/status, to compare it with the specification's count of locked pages.
         return CallType.VMLCK;
     }
 
-    /**
-     * Returns calls that map a shared file again, and read its pages before and after an eviction. They are needed if
-     * the test's last call may have unmapped the file's pages, because MADV_PAGEOUT sees only mapped pages. In any
-     * other case the list is empty.
-     */
+    /** Needed if the last call may have unmapped the file's pages, because MADV_PAGEOUT sees only mapped pages. */
     private List<Call> mapAndReadSharedFile(int mm) {
         CallType last = space.lastCall().type();
         Call mmap = firstMmap.with(Arg.MM, mm);
@@ -102,10 +86,6 @@ final class ReadBackCalls {
         return calls;
     }
 
-    /**
-     * Returns the calls that evict some windows and read sample pages of each. An unreadable page is made readable
-     * first. If a KVM guest has stored tags, the guest also loads the tag of each page.
-     */
     private List<Call> evictAndRead(List<Range> windows) {
         List<Range> accessedRanges = new ArrayList<>();
         windows.forEach(window -> accessedRanges.addAll(FolioWindows.accessedPages(window)));
@@ -130,9 +110,8 @@ final class ReadBackCalls {
     }
 
     /**
-     * Returns the calls that show whether userfaultfd write-protects the pages. Normally a store shows it, by faulting
-     * to the handler. In asynchronous mode the handler sees no fault. So the protected pages are then also counted
-     * through pagemap, before and after the stores.
+     * In asynchronous mode the userfaultfd handler sees no fault, so the protected pages are also counted through
+     * pagemap, before and after the stores.
      */
     private List<Call> checkWriteProtection(List<Range> windows, List<Range> pages) {
         boolean isAsync = memory.setup().is(Arg.TRACKING, "async");
@@ -148,10 +127,7 @@ final class ReadBackCalls {
         return calls;
     }
 
-    /**
-     * Returns the sample pages of a window, and the pages at the edges of the last call's range. For a call on pages 4
-     * to 7, the edges are 3, 4, 7 and 8. An off-by-one error in a batched PTE operation shows only there.
-     */
+    /** Includes the edges of the last call's range: an off-by-one error in a batched PTE operation shows only there. */
     private Stream<Range> pagesToRead(Range window) {
         Range last = space.lastCall().range();
         Stream<Range> edges = Stream.of(last.va() - 1, last.va(), last.end() - 1, last.end())

@@ -13,24 +13,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the first calls of a kernel test, which map a folio and bring it into the wanted {@link StartState}.
- *
- * <p>A start state is a list of <em>values</em>, such as {@code folio=pmd} and {@code place=swap}. The calls are an
- * mmap, followed by the {@link BuildStep}s that {@code dimensions.txt} lists for each value. A state may give one of
- * its values to only half of the pages, for example to swap out only that half. That value is the <em>halved
- * value</em>, and the other half of the pages is the <em>rest</em>.
+ * Builds the calls that reach a {@link StartState}: an mmap, then the {@link BuildStep}s of each value in
+ * {@code dimensions.txt}.
  */
 final class StartStateBuilder {
-    /** A store of data that differs from page to page. A move is a call whose pages are yet to be filled in. */
     private static final Move STORE = Move.parse("store data=1 vary=by-page");
 
     private final Capabilities kernel;
     private final StartState start;
 
-    /** The program's first two calls, setup and mmap. */
     private final Mapping mapping;
 
-    /** Null if both halves of the pages are alike. */
     private final @Nullable Value halvedValue;
 
     StartStateBuilder(Capabilities kernel, StartState start) {
@@ -40,7 +33,7 @@ final class StartStateBuilder {
         this.halvedValue = start.halvedValue();
     }
 
-    /** Returns the address space with all calls made, or null if one of the calls cannot be made. */
+    /** Returns null if one of the calls cannot be made. */
     @Nullable
     AddressSpace build() {
         AddressSpace space = AddressSpace.empty(kernel, mapping).then(mmaps());
@@ -58,7 +51,7 @@ final class StartStateBuilder {
         return space;
     }
 
-    /** Returns the mmap of the folio. If the halves need different arguments of mmap, each half gets its own mmap. */
+    /** If the halves need different arguments of mmap, each half gets its own mmap. */
     private List<Call> mmaps() {
         Call mmap = mapping.mmap();
         if (halvedValue == null) {
@@ -79,9 +72,6 @@ final class StartStateBuilder {
         return AddressSpace.callOnRange(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
     }
 
-    /**
-     * Returns the pages that a step of {@code value} acts on: those that get the value (OWN), the rest, or both halves.
-     */
     private Range pagesOf(BuildStep step, Value value, Range folio) {
         return switch (step.scope()) {
             case OWN -> value.equals(halvedValue) ? half(folio, start.usesLowerHalf()) : folio;
@@ -105,7 +95,6 @@ final class StartStateBuilder {
         };
     }
 
-    /** Returns the calls that store to the start of each accessed page, and for a file also to its last 16 bytes. */
     private List<Call> write(Range pages, AddressSpace space) {
         List<Call> stores = new ArrayList<>();
         if (Mapping.mapsFile(mapping.mmap())) {
@@ -116,10 +105,7 @@ final class StartStateBuilder {
         return stores;
     }
 
-    /**
-     * Returns the calls that make a move on the given pages. A load or store on all pages of a very large folio is
-     * reduced to a few sample pages.
-     */
+    /** A load or store on all pages of a very large folio is reduced to a few sample pages. */
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
         if (move.type().isMemoryAccess() && move.part() == Part.WHOLE) {
             return FolioWindows.accessedPages(pages).stream()

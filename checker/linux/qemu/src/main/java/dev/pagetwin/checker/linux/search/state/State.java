@@ -4,10 +4,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A state of memory, described by how to reach it: a start state, and the moves made after it. It is written like
- * {@code folio=pmd; fork; store mm=B head}.
- */
+/** A start state and the moves made after it, written like {@code folio=pmd; fork; store mm=B head}. */
 public record State(StartState start, List<Move> moves) {
     public State(StartState start) {
         this(start, List.of());
@@ -33,12 +30,10 @@ public record State(StartState start, List<Move> moves) {
         return moves.size();
     }
 
-    /** The state after the first {@code depth} moves. */
     public State afterFirstMoves(int depth) {
         return new State(start, moves.subList(0, depth));
     }
 
-    /** The state before the {@link #lastMove}. */
     public State beforeLastMove() {
         return afterFirstMoves(moveCount() - 1);
     }

@@ -6,21 +6,18 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A condition on one {@link Dimension} of a start state. {@code place=swap,mapped} holds if the dimension {@code place}
- * has one of these two values, and {@code place!=swap,mapped} if it has any other.
+ * A condition on one {@link Dimension}, such as {@code place=swap,mapped} (either value) or {@code place!=swap,mapped}
+ * (any other).
  *
- * @param dimension an index in {@link Dimension#ALL}
  * @param mask bit n is set if the dimension's n-th value satisfies the condition
  */
 record StateCondition(int dimension, long mask) {
     private static final Map<String, StateCondition> CACHE = new ConcurrentHashMap<>();
 
-    /** The condition that the value's dimension has exactly this value. */
     static StateCondition is(Value value) {
         return new StateCondition(value.dimensionIndex(), bitOf(value));
     }
 
-    /** Parses a text such as {@code place=swap,mapped} or {@code place!=swap}. */
     static StateCondition parse(String text) {
         return CACHE.computeIfAbsent(text, StateCondition::parseUncached);
     }
@@ -41,7 +38,6 @@ record StateCondition(int dimension, long mask) {
         return new StateCondition(dimension, ~mask);
     }
 
-    /** Whether the condition holds in a state, given as one value for each dimension. */
     boolean holdsIn(List<Value> values) {
         return (mask & bitOf(values.get(dimension))) != 0;
     }

@@ -4,13 +4,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import java.util.BitSet;
 import java.util.List;
 
-/**
- * The pairs and triples of values, such as {@code folio=pmd} with {@code place=swap}, that no start state of a
- * {@link CoveringArray} covers yet. Each such combination is given by its number; see {@link ValueCombinations}.
- *
- * <p>A state covers the combinations of its own values, except those for which it is too weak a test; see
- * {@link Weakness}.
- */
+/** The {@link ValueCombinations} that no state of a {@link CoveringArray} covers yet. */
 final class UncoveredCombinations {
     private final BitSet numbers = everyCombination();
 
@@ -32,7 +26,6 @@ final class UncoveredCombinations {
         numbers.clear(combination);
     }
 
-    /** Returns how many more combinations a state with the {@code chosen} values would cover if it got one more. */
     int countCoveredByAdding(Value value, List<Value> chosen, Weakness weakness) {
         int[] count = {0};
         ValueCombinations.forEachWith(value, chosen, combination -> {
@@ -43,7 +36,6 @@ final class UncoveredCombinations {
         return count[0];
     }
 
-    /** Removes the combinations that a state with these values covers. */
     void removeCoveredBy(List<Value> values, Weakness weakness) {
         for (Value value : values) {
             ValueCombinations.forEachWith(value, values, combination -> {

@@ -10,16 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Knows which {@link StartState}s can be built on one kernel, and repairs an invalid state with few changes. The test
- * generators use it to vary their states. Immutable.
- *
- * <p>A start state describes the pages with which a test begins. It has one <em>value</em> for each of several
- * properties, the <em>dimensions</em>. For example, {@code file=disk} is a value of the dimension {@code file}. Not all
- * values go together: {@code file=disk} needs {@code tags=none}. A <em>conflict</em> is such a forbidden combination,
- * and a state is valid if no conflict applies to it. {@link #nearestWith} is a small constraint solver, which resolves
- * conflicts by backtracking.
- */
+/** Knows which {@link StartState}s a kernel can build, and repairs an invalid state with few changes. Immutable. */
 public final class ValidStartStates {
     private final ValueConflicts conflicts;
 
@@ -27,20 +18,16 @@ public final class ValidStartStates {
         this.conflicts = new ValueConflicts(kernel);
     }
 
-    /** Returns the values that this kernel cannot build, each with the feature that the kernel lacks for it. */
     public Map<Value, Feature> unsupported() {
         return conflicts.unsupported();
     }
 
-    /** Whether a state is valid on this kernel. */
     public boolean contains(StartState state) {
-        // If all values of the state are wanted, none may be changed. So there is a result only if the state is valid.
         return nearestWith(state, state.values()) != null;
     }
 
     /**
-     * Returns a valid state that has the {@code wanted} values. Its other dimensions are as in {@code state}, except
-     * where that would conflict. Returns null if no such state exists.
+     * Returns a valid state with the {@code wanted} values that keeps the rest of {@code state} where it can, or null.
      */
     public @Nullable StartState nearestWith(StartState state, List<Value> wanted) {
         List<Value> values = new ArrayList<>(state.with(wanted).values());
@@ -54,18 +41,14 @@ public final class ValidStartStates {
     }
 
     /**
-     * Changes {@code values} until no conflict applies, and returns whether that succeeded. If it fails, both arguments
-     * are as before.
-     *
-     * <p>The method picks one conflict. To resolve it, one of the conflict's free dimensions must change. So the method
-     * tries each other value in each of these dimensions, and calls itself to resolve the remaining conflicts.
+     * Changes the dimensions that are not {@code fixed} until no conflict applies. If it fails, both arguments are as
+     * before.
      *
      * @param fixed the dimensions that must not change; the others are <em>free</em>
      */
     private boolean repair(List<Value> values, BitSet fixed) {
         List<Integer> freeDimensions = freeDimensionsOfTightestConflict(values, fixed);
         if (freeDimensions == null) {
-            // No conflict applies.
             return true;
         }
         for (int dimension : freeDimensions) {
@@ -89,18 +72,12 @@ public final class ValidStartStates {
         return false;
     }
 
-    /**
-     * Finds the <em>tightest</em> of the conflicts that apply, which is the one with the fewest free dimensions.
-     *
-     * @return the free dimensions of that conflict. Empty if all its dimensions are fixed, so that it cannot be
-     *     resolved. Null if no conflict applies
-     */
+    /** The tightest conflict has the fewest free dimensions. Empty if it cannot be resolved, null if none applies. */
     private @Nullable List<Integer> freeDimensionsOfTightestConflict(List<Value> values, BitSet fixed) {
         List<Integer> tightest = null;
         for (Value value : values) {
             for (ValueConflicts.Conflict conflict : conflicts.of(value)) {
                 if (conflict.appliesTo(values)) {
-                    // A conflict involves the value's own dimension, and the dimension of each of its conditions.
                     List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimensionIndex()));
                     conflict.conditions().forEach(condition -> freeDimensions.add(condition.dimension()));
                     freeDimensions.removeIf(fixed::get);
@@ -116,10 +93,7 @@ public final class ValidStartStates {
         return tightest;
     }
 
-    /**
-     * Returns a short list of states in which every valid pair of values occurs, and every valid triple of the values
-     * that describe the page; see {@link CoveringArray}. The state that is closest to the default comes first.
-     */
+    /** Returns a {@link CoveringArray} of the valid states. The one closest to the default comes first. */
     public List<StartState> covering(Dice dice) {
         return new CoveringArray(this, dice).build();
     }

@@ -6,24 +6,14 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Numbers the combinations of values that the tests must cover, so that a {@link CoveringArray} can keep a set of them
- * in a BitSet. A {@link Dimension} is a property of a test's pages, and a value is one choice for it, such as {@code
- * folio=pmd}. A <em>combination</em> is one of these:
- *
- * <ul>
- *   <li>a pair of values of any two dimensions;
- *   <li>a triple of values of three dimensions that all describe the page itself, and not its surroundings.
- * </ul>
+ * Numbers the combinations that the tests must cover, for a BitSet: the pairs of values of any two dimensions, and the
+ * triples of dimensions that describe the page itself.
  */
 final class ValueCombinations {
     private static final int VALUE_COUNT = Dimension.VALUES.size();
 
     private ValueCombinations() {}
 
-    /**
-     * Calls {@code action} with the encoded number of each pair and triple that {@code value} forms with {@code
-     * others}.
-     */
     static void forEachWith(Value value, List<Value> others, IntConsumer action) {
         for (Value second : others) {
             if (second.dimensionIndex() == value.dimensionIndex()) {
@@ -46,15 +36,11 @@ final class ValueCombinations {
         }
     }
 
-    /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
     private static boolean describesPage(Value value) {
         return Dimension.ALL.get(value.dimensionIndex()).describesPage();
     }
 
-    /**
-     * Returns the number of a combination, given the ids of its values. The ids are sorted, so that their order does
-     * not matter, and then used as the three digits of a number in base {@link #VALUE_COUNT}.
-     */
+    /** The sorted ids are the three digits of a number in base {@link #VALUE_COUNT}. */
     private static int encode(int a, int b, int c) {
         int smallest = Math.min(a, Math.min(b, c));
         int greatest = Math.max(a, Math.max(b, c));
@@ -62,7 +48,6 @@ final class ValueCombinations {
         return (smallest * VALUE_COUNT + middle) * VALUE_COUNT + greatest;
     }
 
-    /** The inverse of {@link #encode}. */
     static List<Value> decode(int number) {
         int smallest = number / VALUE_COUNT / VALUE_COUNT;
         int middle = number / VALUE_COUNT % VALUE_COUNT;

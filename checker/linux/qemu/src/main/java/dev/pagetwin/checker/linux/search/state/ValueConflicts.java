@@ -14,25 +14,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists which properties cannot be combined in the start state of a kernel test. A start state describes the test's
- * pages by one <em>value</em> for each <em>dimension</em>. For example, {@code folio=pmd} is a value of the dimension
- * {@code folio}. A <em>conflict</em> is a reason why a value cannot be used in some states. There are three kinds:
- *
- * <ul>
- *   <li>The value has a {@code needs} line in {@code dimensions.txt}, and the state does not meet it.
- *   <li>The value needs a feature that this kernel does not have.
- *   <li>The state has another value, and the kernel or the executor cannot combine the two. The <em>executor</em> is
- *       the program that makes a test's calls inside the guest.
- * </ul>
+ * The reasons why a value cannot be used in a start state: an unmet {@code needs} line in {@code dimensions.txt}, a
+ * feature that the kernel lacks, or another value that the kernel or the executor cannot combine with it.
  */
 final class ValueConflicts {
-    /** The index of the dimension {@code half}. With {@code place=swap,half=place}, only half the pages are swapped. */
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimensionIndex();
 
-    /**
-     * A conflict of one value. It applies to each state in which all of its conditions hold. A condition restricts one
-     * dimension, as in {@code place!=swap}.
-     */
+    /** Applies to each state in which all of its conditions hold. */
     record Conflict(List<StateCondition> conditions) {
         static final Conflict ALWAYS = new Conflict(List.of());
 
@@ -46,7 +34,6 @@ final class ValueConflicts {
         }
     }
 
-    /** The conflicts of each value, indexed by its id. */
     private final List<List<Conflict>> conflictsByValue = new ArrayList<>();
 
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
@@ -72,18 +59,13 @@ final class ValueConflicts {
         return conflictsByValue.get(value.id());
     }
 
-    /** Returns the values that this kernel cannot build, each with the feature that the kernel lacks for it. */
     Map<Value, Feature> unsupported() {
         return unsupported;
     }
 
     /**
-     * Turns the {@code needs} lines of a value into conflicts.
-     *
-     * <p>A line has the form "if the <em>guard</em> holds, these conditions are required". The guard is a list of
-     * conditions, and may be empty. Each required condition gives one conflict, which applies if the guard holds and
-     * the required condition does not. For example, {@code needs [backing!=shared] folio=small} gives a conflict with
-     * the conditions {@code folio!=small} and {@code backing!=shared}.
+     * {@code needs [backing!=shared] folio=small} gives a conflict with the conditions {@code folio!=small} and
+     * {@code backing!=shared}.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();
@@ -99,22 +81,12 @@ final class ValueConflicts {
         return violations;
     }
 
-    /**
-     * Returns a feature that the kernel lacks for building a value, or null.
-     *
-     * @param soloMapping the setup and mmap calls of a test that has only this value's settings
-     */
     private static @Nullable Feature missingFeature(Capabilities kernel, Value value, Mapping soloMapping) {
         Program mapFolio = new Program(soloMapping.setup(), List.of(soloMapping.mmap()));
         return kernel.missingFeatureFor(mapFolio.followedBy(requiredCalls(value)));
     }
 
-    /**
-     * Returns a conflict for each value that the kernel or the executor cannot combine with {@code value}. Only earlier
-     * dimensions are searched, so that each pair is examined once.
-     *
-     * @param soloMappings by a value's id, the setup and mmap calls of a test that has only that value's settings
-     */
+    /** Only earlier dimensions are searched, so that each pair is examined once. */
     private static List<Conflict> conflictsWithOtherValues(
             Capabilities kernel, Value value, List<Mapping> soloMappings) {
         List<Call> calls = requiredCalls(value);
@@ -136,9 +108,8 @@ final class ValueConflicts {
     }
 
     /**
-     * Returns the calls that the kernel must support to build a value. Steps that depend on the dimension {@code half}
-     * are left out. For example, {@code place=swap} turns zswap off and on only with {@code half=zswap}, and must stay
-     * available on a kernel without zswap.
+     * Leaves out the steps that depend on {@code half}: {@code place=swap} switches zswap only with {@code half=zswap},
+     * and must stay available on a kernel without zswap.
      */
     private static List<Call> requiredCalls(Value value) {
         List<Call> calls = new ArrayList<>();
@@ -153,7 +124,6 @@ final class ValueConflicts {
         return calls;
     }
 
-    /** Whether the executor and the kernel accept a setup and an mmap with the settings of both values. */
     private static boolean settingsAreCompatible(Capabilities kernel, Value value, Value other) {
         if (value.settings().isEmpty() || other.settings().isEmpty()) {
             return true;
@@ -164,7 +134,6 @@ final class ValueConflicts {
                 && kernel.missingFeatureFor(combined.setup(), combined.mmap()) == null;
     }
 
-    /** Whether the kernel supports all these calls in a program with this setup. */
     private static boolean supportsCalls(Capabilities kernel, Call setup, List<Call> calls) {
         return calls.stream().allMatch(call -> kernel.missingFeatureFor(setup, call) == null);
     }

@@ -7,10 +7,7 @@ import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Repeats the corpus's novel transitions on the patched kernel and on the base, the kernel without the patch, and
- * compares all that a process can observe. Does nothing if there is no base.
- */
+/** Repeats novel transitions on the patched kernel and on the base, and compares all that a process can observe. */
 final class BaseComparisons extends TransitionSource {
     /** Half the usual number, since a comparison builds its state on two kernels. */
     private static final int TRANSITIONS_PER_JOB = STATES_PER_JOB / 2;

@@ -21,48 +21,30 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A test generator that finds out whether a difference between the patched and the unpatched kernel does harm.
- *
- * <p>Suppose that after a fork, only the unpatched kernel has saved tags for a page. {@link DifferingStates} then
- * queues that state of memory. This class follows it up in two ways:
- *
- * <ul>
- *   <li>Mostly it makes further calls. The most promising queued state gets a <em>turn</em>, in which several
- *       {@link Move}s (calls on the folio under test) are tried, each from that state. After each, the pages are
- *       swapped out and read back. If the kernels still differ, the new state may be queued too, so a chain of moves
- *       grows.
- *   <li>Now and then it tests <em>variations</em>: the calls that caused a difference, here the fork, on other kinds of
- *       memory. {@link DifferenceVariations} plans them.
- * </ul>
- *
- * <p>The fields {@code planner} and {@code dice} (the random generator) are inherited.
+ * Finds out whether a difference from the base does harm. The most promising of the {@link DifferingStates} gets a
+ * <em>turn</em>, in which several moves are tried from it. If the kernels still differ, the new state may be queued
+ * too, so a chain grows. Now and then a job tests {@link DifferenceVariations} instead.
  */
 final class DifferenceChains extends TransitionSource {
-    /**
-     * Calls whose effect depends on the state of a page. A turn tries them besides the moves that change that state.
-     */
+    /** Calls whose effect depends on the state of a page. */
     private static final Set<CallType> PAGE_USING_CALLS = Set.of(CallType.READ, CallType.STG, CallType.SWAPOFF);
 
-    /** The most moves in one turn. The first turn of a new difference has no limit. */
+    /** The first turn of a new difference has no limit. */
     private static final int MOVES_PER_TURN = 12;
 
-    /** After this many moves in turns, one job tests variations. That makes one variation for every four moves. */
+    /** One variation for every four moves. */
     private static final int MOVES_PER_VARIATION_JOB = 4 * STATES_PER_JOB;
 
-    /**
-     * The budget of a job, enough to make all moves of a turn. Stopping early would be wasteful, since building the
-     * state on both kernels costs as much as several moves. A step is the cost of an average call.
-     */
+    /** Enough for a whole turn, since building the state on both kernels costs as much as several moves. */
     private static final long STEPS_FOR_WHOLE_TURN = 15 * SearchBudget.STEPS_PER_JOB;
 
     private final DifferingStates differingStates;
     private final DifferenceVariations variations;
     private final TryCounts<Move> triedMoves = new TryCounts<>();
 
-    /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
 
-    /** Each move of a turn earns one credit. A job of variations costs {@link #MOVES_PER_VARIATION_JOB} credits. */
+    /** Each move of a turn earns one credit. */
     private int variationCredit;
 
     DifferenceChains(TransitionPlanner planner) {
@@ -94,7 +76,6 @@ final class DifferenceChains extends TransitionSource {
         return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
     }
 
-    /** Chooses the moves of a state's next turn, and remembers them. */
     private List<Move> chooseMoves(DifferingState candidate) {
         Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), _ -> new HashSet<>());
         List<Move> moves = chooseUnplannedMoves(candidate, planned);
@@ -102,16 +83,7 @@ final class DifferenceChains extends TransitionSource {
         return moves;
     }
 
-    /**
-     * Chooses moves that are not yet {@code planned}. If no earlier state had the same difference, the first turn gets
-     * all moves that change or use pages. Any other turn draws from the first of these lists that has a move left:
-     *
-     * <ol>
-     *   <li>the moves that have turned this difference into another one before, and so evidently depend on it;
-     *   <li>the moves that change or use pages;
-     *   <li>all moves, except for most of the slow ones.
-     * </ol>
-     */
+    /** Prefers the moves that have turned this difference into another one before, and so evidently depend on it. */
     private List<Move> chooseUnplannedMoves(DifferingState candidate, Set<Move> planned) {
         AvailableMoves available = planner.availableMoves(candidate.state());
         List<Move> pageMoves = movesChangingOrUsingPages(available, candidate.state());
@@ -131,11 +103,9 @@ final class DifferenceChains extends TransitionSource {
         return List.of();
     }
 
-    /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
     private static List<Move> movesChangingOrUsingPages(AvailableMoves available, State state) {
         List<Move> moves = new ArrayList<>(available.stateChanging());
-        // A call such as read is available with various arguments. Once per process is enough, so take only the first,
-        // which has the default arguments.
+        // Once per process is enough. The first variant of a call has the default arguments.
         Set<CallByProcess> taken = new HashSet<>();
         for (Move move : available.all()) {
             CallByProcess call = new CallByProcess(move.type(), move.call().mm());
@@ -151,7 +121,6 @@ final class DifferenceChains extends TransitionSource {
 
     private record CallByProcess(CallType type, int mm) {}
 
-    /** Ends the turns of a finished job, which puts their states back into the queue. */
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);

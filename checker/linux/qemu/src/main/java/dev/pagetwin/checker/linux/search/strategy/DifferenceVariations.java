@@ -17,20 +17,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Plans tests that repeat, on other kinds of memory, the calls that made the patched and the unpatched kernel differ. A
- * wrong bit may be harmless in a memfd, but lose data on a disk. {@link DifferenceChains} runs these tests.
- *
- * <p>A {@link State} is a start state followed by some calls, its moves. A start state is a list of values, such as
- * {@code backing=shared}. A <em>variation</em> keeps the moves, and changes some of the values.
+ * Plans tests that repeat the moves that caused a difference from the base, on other kinds of memory. A wrong bit may
+ * be harmless in a memfd, but lose data on a disk.
  */
 final class DifferenceVariations {
     private final Corpus corpus;
     private final Dice dice;
 
-    /** How often each state has been varied. */
     private final TryCounts<DifferingState> variedStates = new TryCounts<>();
 
-    /** How often each value has been tried. The key is the page properties that differ, such as saved tags. */
+    /** The key is the page properties that differ, such as saved tags. */
     private final Map<List<String>, TryCounts<Value>> triedValuesByDifference = new HashMap<>();
 
     DifferenceVariations(Corpus corpus, Dice dice) {
@@ -38,7 +34,6 @@ final class DifferenceVariations {
         this.dice = dice;
     }
 
-    /** Plans up to {@code count} variations of the state that has been varied least. Empty if there is no state yet. */
     List<TransitionPlan> plan(int count) {
         // The states in which the kernels agreed until the last move.
         List<DifferingState> causes = corpus.differingStates().causes();
@@ -62,10 +57,6 @@ final class DifferenceVariations {
         return plans;
     }
 
-    /**
-     * Returns the new values of each variation. The first variation resets about half of the start state's values to
-     * their defaults. Each further variation asks for one new value, such as the backing.
-     */
     private List<List<Value>> drawChanges(DifferingState cause, int count) {
         List<Value> otherValues = dice.shuffled(Dimension.VALUES);
         otherValues.removeAll(cause.state().start().values());
@@ -79,7 +70,6 @@ final class DifferenceVariations {
         return changes;
     }
 
-    /** Returns a random half of the default start state's values. */
     private List<Value> drawDefaultValues() {
         return StartState.DEFAULT.values().stream().filter(_ -> dice.oneIn(2)).toList();
     }

@@ -16,32 +16,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A test generator that tries calls in start states far from those tested so far. A <em>start state</em> describes the
- * pages with which a test begins, by a list of <em>values</em> such as {@code folio=pmd} and {@code place=swap}. A
- * {@link Transition} is one earlier test: a call, and the state in which it was made.
- *
- * <p>Each batch of tests is of one of two kinds:
- *
- * <ul>
- *   <li>A <em>directed</em> batch takes earlier tests that have found something new. It repeats the call of each in a
- *       state in which many values are changed.
- *   <li>An <em>undirected</em> batch makes many arbitrary calls in one of the {@link #coveringStarts}.
- * </ul>
+ * Tries calls in start states far from those tested so far. A <em>directed</em> batch repeats the calls of novel
+ * transitions with many values changed. An <em>undirected</em> batch makes arbitrary calls in one of the
+ * {@link #coveringStarts}.
  */
 final class DistantStates extends TransitionSource {
-    /** How many values {@link #drawTargetState} draws to change a start state. */
     private static final int VALUES_CHANGED = 12;
 
-    /** Start states that cover every valid pair of values, unless the user has named others. Used in rotation. */
+    /** Start states that cover every valid pair of values, unless the user has named others. */
     private final List<StartState> coveringStarts;
 
-    /** Whether this generator stops once a call has run code that the patch changes. */
     private final boolean endsAtPatch;
 
-    /** Supplies the earlier tests for directed batches. */
     private final CorpusQueue queue;
 
-    /** How often each value has been tried, for each path through the patch's code. The key is a hash of the path. */
+    /** The key is a hash of the path through the patch's code. */
     private final Map<Integer, TryCounts<Dimension.Value>> triedValuesByPath = new HashMap<>();
 
     private int startsUsed;
@@ -57,10 +46,7 @@ final class DistantStates extends TransitionSource {
         this.queue = CorpusQueue.repeating(planner.corpus(), Transition::hasNoInjectedFailure);
     }
 
-    /**
-     * Returns a generator that stops once a call without an injected failure has run code that the patch changes. Other
-     * generators need such a call to start from, and none may be known when the search begins.
-     */
+    /** Other sources need a call that runs the patch without an injected failure, and none may be known at first. */
     static DistantStates untilPatchRuns(TransitionPlanner planner, List<StartState> coveringStarts) {
         return new DistantStates(planner, coveringStarts, /* endsAtPatch= */ true);
     }
@@ -70,7 +56,7 @@ final class DistantStates extends TransitionSource {
         if (endsAtPatch && corpus.hasRunPatchWithoutInjection()) {
             return List.of();
         }
-        // The corpus holds the search's results so far. A directed batch needs a patch, and an earlier test to repeat.
+        // A directed batch needs a patch, and an earlier test to repeat.
         boolean mustBeUndirected =
                 !corpus.kernels().hasChangedCode() || corpus.novelTransitions().isEmpty();
         if (mustBeUndirected || drawsUndirectedBatch()) {
@@ -84,13 +70,11 @@ final class DistantStates extends TransitionSource {
         return plans;
     }
 
-    /** Chooses an undirected batch one time in 2 while some changed function has not run, and later one time in 10. */
     private boolean drawsUndirectedBatch() {
         boolean someChangedFunctionHasNotRun = corpus.maxUsefulDistance() == Distance.ELSEWHERE;
         return dice.oneIn(someChangedFunctionHasNotRun ? 2 : 10);
     }
 
-    /** Plans an undirected batch: a test of the state without any call, and the calls ("moves") tried least so far. */
     private TransitionPlan anyCallsIn(State state) {
         List<Move> moves = new ArrayList<>(List.of(Move.NO_CALL));
         moves.addAll(planner.leastTriedMoves(state, /* wanted= */ _ -> true, MANY_CALLS));
@@ -98,9 +82,8 @@ final class DistantStates extends TransitionSource {
     }
 
     /**
-     * Draws the start state from which a repeated test takes its new values. One time in three, that is the next of the
-     * {@link #coveringStarts}. These rarely have a value that conflicts with many other values. So the other times, it
-     * is the test's own start state, changed to the values that have been tried least.
+     * The {@link #coveringStarts} rarely have a value that conflicts with many others, so two times in three the target
+     * is the test's own start state with the least tried values.
      */
     private StartState drawTargetState(Transition transition) {
         if (dice.oneIn(3)) {

@@ -18,25 +18,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The test generator of the command {@code explore}: a breadth-first search that tries every possible call in every
- * state that it reaches.
- *
- * <p>A <em>move</em> is a call on the folio under test. A <em>state</em> is a start state, such as "a swapped-out
- * shared folio", followed by some moves. A {@link Transition} is one test: one move, made in one state. A few moves are
- * marked as state-changing, and only these lead to further states that are explored.
+ * The breadth-first search of {@code explore}: tries every move in every state that it reaches. Only state-changing
+ * moves lead to further states.
  */
 final class EveryCall extends TransitionSource {
-    /**
-     * Recognises a state that was reached before.
-     *
-     * @param observed a digest of the state's VMAs and pages
-     */
+    /** {@code observed} is a digest of the state's VMAs and pages. */
     private record StateKey(StartState start, String observed) {}
 
-    /** The most moves that a test makes after its start state. */
     private final int depth;
 
-    /** The states that have been reached, and whose moves are yet to be tried. */
     private final Deque<State> frontier;
 
     private final Set<StateKey> reached = new HashSet<>();
@@ -66,7 +56,6 @@ final class EveryCall extends TransitionSource {
         }
         List<Move> otherMoves = new ArrayList<>(available.all());
         otherMoves.removeAll(movesNeedingKey);
-        // If there is a patch, the other moves are compared with the unpatched kernel only if they run changed code.
         TransitionChecks checksOfOtherMoves =
                 corpus.kernels().hasChangedCode() ? TransitionChecks.COMPARE_IF_PATCH_RAN : TransitionChecks.COMPARE;
         return List.of(
@@ -80,7 +69,6 @@ final class EveryCall extends TransitionSource {
         return Long.MAX_VALUE;
     }
 
-    /** Adds the new states that a job's tests have reached to the frontier. */
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
@@ -96,7 +84,6 @@ final class EveryCall extends TransitionSource {
         }
     }
 
-    /** Whether a transition has built a state in which the search may make further moves. */
     private boolean buildsState(Transition transition) {
         if (transition.failed() || transition.after().moveCount() >= depth) {
             return false;

@@ -15,29 +15,17 @@ import dev.pagetwin.checker.linux.search.tester.TransitionTester;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 
 /**
- * Tests the error paths of one call. This job makes the call many times from the same VM snapshot, and injects a
- * different failure each time. {@link FaultInjection} creates these jobs. There are two kinds of sweep:
- *
- * <ul>
- *   <li>If the call has the argument {@link Arg#KILL}, its process is killed at a few random moments of the call.
- *   <li>Otherwise the call's first allocation fails ({@code fail-nth=1}), then its second, and so on, until the call
- *       has nothing left to fail. With {@code io=fallible}, swap I/O counts too. If the sweep reaches a limit first, it
- *       counts as {@link Counter#CAPPED}. A later sweep can continue it: given a call with {@code fail-nth=24}, it
- *       starts at 25.
- * </ul>
- *
- * @param from the state of memory before the call
- * @param move the call, with its pages given relative to the folio under test
- * @param checks what to check after each run of the call
+ * Tests the error paths of one call, by making it many times from one snapshot. With {@link Arg#KILL}, its process is
+ * killed at random moments. Otherwise each allocation fails in turn, and with {@code io=fallible} each swap I/O too. A
+ * sweep that reaches a limit counts as {@link Counter#CAPPED}, and can be continued: given {@code fail-nth=24}, it
+ * starts at 25.
  */
 record FailureSweep(State from, Move move, long randomSeed, TransitionChecks checks) implements Job {
-    /** The most failures that one sweep injects. A call with more allocations is usually in a loop over its pages. */
+    /** A call with more allocations is usually in a loop over its pages. */
     private static final int MAX_FAILURES_PER_SWEEP = 24;
 
-    /** At how many random moments of the call one sweep kills the process. */
     private static final int KILLS_PER_SWEEP = 4;
 
-    /** The most work that {@link #failEachInTurn} may do, in steps. A step is the cost of an average call. */
     private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
     @Override
@@ -70,7 +58,6 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
         worker.count(Counter.CAPPED, 1);
     }
 
-    /** Times the call without a signal, and then kills its process at a few random moments within that time. */
     private void killAtRandomMoments(Worker worker, TransitionTester tester) {
         AddressSpace space = tester.space();
         Move withoutKill = move.with(Arg.KILL, 0);

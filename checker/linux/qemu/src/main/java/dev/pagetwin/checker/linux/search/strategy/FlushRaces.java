@@ -24,21 +24,17 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for missing TLB flushes, by racing two calls on two CPUs. One CPU is suspended during a TLB flush: it has
- * cleared PTEs, which TLBs may still hold. Meanwhile the other CPU runs a call on the same pages. A guest with one CPU
- * never shows this window, since the flush happens under a spinlock, or a context switch completes it.
+ * Looks for missing TLB flushes: one CPU is suspended in a flush while the other runs a call on the same pages. A guest
+ * with one CPU never shows this window, since the flush happens under a spinlock, or a context switch completes it.
  *
- * <p>The <em>tested call</em> is taken from an earlier test of the search, a {@link Transition}. It races against a
- * <em>partner</em> of the opposite kind. A call that revokes access races against reclaim. A call that unmaps pages
- * through the reverse map races against {@code MADV_DONTNEED}. For example, to test mprotect:
+ * <p>A call that revokes access races against reclaim, and one that unmaps through the rmap against
+ * {@code MADV_DONTNEED}. For example, to test mprotect:
  *
  * <ol>
  *   <li>The first thread begins the mprotect, and is interrupted just before the code that the patch changes.
  *   <li>The second thread reclaims the pages. It clears their PTEs, and is suspended in its TLB flush.
  *   <li>The mprotect continues. It finds the PTEs cleared, but must not return while a TLB still holds them.
  * </ol>
- *
- * <p>This class chooses the tested call and some states of memory. An {@link InFlush} job then runs the race.
  */
 final class FlushRaces implements Source {
     /** Calls that find PTEs through the reverse map, and defer their flush. */
@@ -49,12 +45,9 @@ final class FlushRaces implements Source {
     private static final Set<CallType> REVOKERS =
             EnumSet.of(CallType.MUNMAP, CallType.MPROTECT, CallType.MREMAP, CallType.DONTNEED, CallType.FREE);
 
-    /** The folio sizes on which a revoking call is raced first: small pages, and a folio below the size of a block. */
     private static final List<String> SIZES_FOR_REVOKERS = List.of("small", "mthp");
 
-    /**
-     * The folio size on which an unmapping call is raced first: a contpte block, of which the partner zaps one page.
-     */
+    /** A contpte block, of which the partner zaps one page. */
     private static final List<String> SIZES_FOR_UNMAPPERS = List.of("contpte");
 
     private final RacePlanner planner;
@@ -70,7 +63,6 @@ final class FlushRaces implements Source {
         return RacePlanner.mayRace(transition) && (REVOKERS.contains(type) || UNMAPPERS.contains(type));
     }
 
-    /** Whether a tested call is of the kind that revokes access. The other kind unmaps through the reverse map. */
     private static boolean revokesAccess(Move move) {
         return REVOKERS.contains(move.type());
     }
@@ -86,10 +78,7 @@ final class FlushRaces implements Source {
         return new InFlush(states, transition.move(), planner.dice().nextSeed());
     }
 
-    /**
-     * Returns states in which only the folio size is set. The job tries them before the state of the earlier test,
-     * because few states have a PTE that suits the race, such as one that reclaim can take.
-     */
+    /** Tried before the earlier test's state, because few states have a PTE that suits the race. */
     private List<State> simpleStatesFor(Move tested) {
         List<String> folioSizes = revokesAccess(tested) ? SIZES_FOR_REVOKERS : SIZES_FOR_UNMAPPERS;
         List<State> states = new ArrayList<>();
@@ -110,19 +99,14 @@ final class FlushRaces implements Source {
     }
 
     /**
-     * The job that races the tested call against its partner, several times.
-     *
-     * @param states the states of memory to choose from. The job uses the first in which the tested call runs code that
-     *     the patch changes. If there is no such state, it uses the last. Without a patch, it uses the first in which
-     *     the race is possible
-     * @param move the tested call, with its pages given relative to the folio under test
+     * Races in the first of {@code states} in which the call runs changed code, or else in the last. Without a patch,
+     * it uses the first in which the race is possible.
      */
     record InFlush(List<State> states, Move move, long seed) implements Job {
         private static final int CPUS = 2;
-        /** How often a job runs its race, each time with its own timing. */
         private static final int RUNS = 12;
 
-        /** The one run in which the two calls swap roles, since the patch may affect either role. */
+        /** The two calls swap roles in one run, since the patch may affect either role. */
         private static final int RUN_WITH_SWAPPED_ROLES = 1;
 
         /** The value of {@link Arg#RESUME} with which no count of instructions stops the second thread. */
@@ -147,8 +131,8 @@ final class FlushRaces implements Source {
         }
 
         /**
-         * Returns the tested call as process 0 makes it on the whole folio. A call that revokes access covers only the
-         * head page, because flushing further pages would hide a missing flush.
+         * A call that revokes access covers only the head page, because flushing further pages would hide a missing
+         * flush.
          */
         private Move simplifiedMove() {
             Part part = revokesAccess(move) ? Part.HEAD : Part.WHOLE;
@@ -156,15 +140,13 @@ final class FlushRaces implements Source {
         }
 
         /**
-         * A race that is ready to run, except for its timing.
-         *
-         * @param partnerFirst null if the calls cannot race in that order
-         * @param profile what the tested call runs, and when, without a race
+         * {@code partnerFirst} is null if the calls cannot race in that order. {@code profile} is of the tested call
+         * without a race.
          */
         private record ProfiledRace(
                 Race testedFirst, @Nullable Race partnerFirst, Profile profile) {}
 
-        /** Builds the race of a move in a state. Returns null if the race is impossible, or not worth running. */
+        /** Returns null if the race is impossible, or not worth running. */
         private @Nullable ProfiledRace prepareRace(Worker worker, State state, AddressSpace space, Move tested) {
             Call testedCall = RaceRunner.adaptToThread(space.place(tested), /* thread= */ 0);
             Call partnerCall =
@@ -174,7 +156,6 @@ final class FlushRaces implements Source {
                 return null;
             }
             Profile profile = worker.profile(testedFirst.prefix(), testedCall);
-            // A call that misses the patch is passed over, unless no other candidate is left.
             boolean mustRunPatch =
                     !isEarlierTest(state, space, tested) && worker.kernels().hasChangedCode();
             if (profile == null || (mustRunPatch && !profile.runsPatch())) {
@@ -184,20 +165,17 @@ final class FlushRaces implements Source {
             return new ProfiledRace(testedFirst, partnerFirst, profile);
         }
 
-        /** Whether state and call are those of the earlier test, which is the last candidate. */
         private boolean isEarlierTest(State state, AddressSpace space, Move tested) {
             State earlierState = states.getLast();
             return state.equals(earlierState) && space.place(tested).equals(space.place(move));
         }
 
-        /** Returns the call to race against: reclaim for a revoking call, and else {@code MADV_DONTNEED}. */
         private Move partner() {
             return revokesAccess(move)
                     ? Move.of(Call.of(CallType.RECLAIM), Part.WHOLE)
                     : Move.of(Call.of(CallType.DONTNEED), Part.TAIL);
         }
 
-        /** Runs the race with several timings, until it fails. */
         private void runRepeatedly(Worker worker, State state, ProfiledRace race) {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
@@ -220,7 +198,6 @@ final class FlushRaces implements Source {
             }
         }
 
-        /** Draws the flush in which the second thread is suspended: its first (4 times in 7), or its 2nd to 4th. */
         private static int drawFlushNumber(Dice dice) {
             return dice.of(1, 1, 1, 1, 2, 3, 4);
         }

@@ -19,28 +19,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for race bugs by running the same pairs of calls with many timings. {@link ManyStates} is the counterpart that
- * varies the state of memory instead.
- *
- * <p>Each job takes a call and its state from an earlier test of the search, a {@link Transition}. It races this
- * <em>tested call</em> against other calls, its <em>partners</em>. Each pair runs several times. Such a run is a
- * <em>schedule</em>: it has a random choice of which call is interrupted, at what moment, and whether the other call is
- * interrupted too. Some jobs use two CPUs.
+ * Races the call of a transition against other calls, its <em>partners</em>, with many schedules. A <em>schedule</em>
+ * chooses which call is interrupted, when, and whether the other is interrupted too.
  */
 final class ManySchedules implements Source {
     private static final int SCHEDULES_PER_PARTNER = 4;
 
-    /**
-     * A placeholder in the list of partners. A state of memory is built by a sequence of calls, and this stands for the
-     * last of them. The tested call interrupts that call, and so runs while the state is only half built.
-     */
+    /** Stands for the last call that builds the state, so that the tested call runs while the state is half built. */
     private static final Move LAST_CALL_OF_STATE = Move.NO_CALL;
 
     private final RacePlanner planner;
     private final CorpusQueue queue;
-    /** How many jobs this source has created. */
     private int jobs;
-    /** For the report: an estimate of how many different schedules exist for the races that have run. */
+    /** An estimate for the report, over the races that have run. */
     private long possibleSchedules;
 
     ManySchedules(RacePlanner planner) {
@@ -56,7 +47,6 @@ final class ManySchedules implements Source {
         }
         Dice dice = planner.dice();
         List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
-        // The tested call also races against itself, and in one job of three it does so twice.
         partners.add(transition.move());
         partners.add(dice.oneIn(3) ? transition.move() : LAST_CALL_OF_STATE);
         jobs++;
@@ -76,11 +66,6 @@ final class ManySchedules implements Source {
         return possibleSchedules;
     }
 
-    /**
-     * The job that runs a few schedules of the tested call against each partner.
-     *
-     * @param move the tested call. A {@link Move} gives its pages relative to the folio under test.
-     */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {
@@ -103,8 +88,7 @@ final class ManySchedules implements Source {
         }
 
         /**
-         * Draws the order of the calls in a race. The first call in the list is interrupted, and a second thread then
-         * makes the others. Returns null if the guest cannot run those calls at once.
+         * The first call of the race is the interrupted one. Returns null if the guest cannot run the calls at once.
          */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> stateCalls = space.program().calls();

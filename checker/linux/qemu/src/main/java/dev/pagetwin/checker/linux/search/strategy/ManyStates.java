@@ -21,19 +21,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs races in many different states of memory, with only one random timing for each pair of calls. A race bug is
- * missed more often because the state is wrong than because the timing is. {@link ManySchedules} is the counterpart
- * that varies the timing.
- *
- * <p>The races are derived from the search's earlier tests, which the {@link Corpus} holds. Such a test is a {@link
- * Transition}: one call (a {@link Move}) in one state of memory.
- *
- * <ol>
- *   <li>{@link TransitionGroups} chooses a transition.
- *   <li>The transition's state begins with a {@link StartState}, which has a value for each property of the folio. One
- *       value is changed, for example to {@code sharing=forked}.
- *   <li>The {@link RacePlanner} chooses the <em>partners</em>, the calls to race against the transition's call.
- * </ol>
+ * Runs races in many states, with one random timing for each pair of calls. A race bug is missed more often because the
+ * state is wrong than because the timing is.
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
@@ -43,7 +32,6 @@ final class ManyStates implements Source {
     private final Dice dice;
     private final TransitionGroups groups;
     private final TryCounts<Dimension.Value> triedValues = new TryCounts<>();
-    /** For the report: an estimate of how many different timings exist for the races that have run. */
     private long possibleSchedules;
 
     ManyStates(RacePlanner planner) {
@@ -68,20 +56,13 @@ final class ManyStates implements Source {
         return new Batch(targets, cpus, dice.nextSeed());
     }
 
-    /** Returns a transition's call in a slightly changed state, with its partners. */
     private Target inVariedState(Transition transition) {
         State state =
                 new State(changeOneDimension(transition), transition.from().moves());
-        // The planner prefers the partners that this source has tried least.
         List<Move> partners = planner.partners(/* source= */ this, transition, state);
         return new Target(state, transition.move(), dice.shuffled(partners));
     }
 
-    /**
-     * Returns a transition's start state with one new value, or unchanged if no value fits. The new value is the least
-     * tried among those that are compatible with the state's backing and folio size. Other values that conflict with it
-     * change too.
-     */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
         // These two values decide most about the code that a call runs, so they are kept.
@@ -89,8 +70,7 @@ final class ManyStates implements Source {
         Dimension.Value folioSize = start.get("folio");
         List<Dimension.Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
-        // The call should still run the same part of the patch in the new state. The corpus estimates how likely that
-        // is for each value. A value with an estimate of 30 % stays a candidate 30 % of the time.
+        // The call should still run the same part of the patch in the new state.
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToRunSamePatchCode(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
@@ -115,13 +95,9 @@ final class ManyStates implements Source {
         return possibleSchedules;
     }
 
-    /** A call in a state, and the calls to race against it. */
     record Target(State state, Move move, List<Move> partners) {}
 
-    /**
-     * The job that runs one race for each partner of each target. Each target has its own budget, so that a costly
-     * state cannot starve the other targets.
-     */
+    /** Each target has its own budget, so that a costly state cannot starve the other targets. */
     record Batch(List<Target> targets, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {
@@ -134,7 +110,6 @@ final class ManyStates implements Source {
             }
         }
 
-        /** Races a target's call against each of its partners, until a race fails or the target's budget is spent. */
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
@@ -149,7 +124,6 @@ final class ManyStates implements Source {
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
                 if (race == null) {
-                    // These two calls cannot run at once.
                     continue;
                 }
                 boolean passed = runner.runRandomSchedule(race);

@@ -15,12 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Repeats the calls of earlier tests on ordinary folios, whose properties have their default values. Most real memory
- * is like that. But the search's generated states combine many unusual values, so they are hardly ever ordinary.
- *
- * <p>Each job takes one earlier test, a {@link Transition}. It keeps only the type of call, the folio's size and the
- * folio's backing (such as anonymous or shared). It then tries the variants of that call ({@link Move}s), which differ
- * in their flags and in the part of the folio that they cover. It does so with MTE tags and without.
+ * Tries the variants of earlier calls on folios with default values, but the same size and backing. Most real memory is
+ * like that, while the generated states combine many unusual values.
  */
 final class OrdinaryFolios extends TransitionSource {
     private static final List<StartState> ORDINARY_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
@@ -29,7 +25,6 @@ final class OrdinaryFolios extends TransitionSource {
 
     OrdinaryFolios(TransitionPlanner planner) {
         super(planner);
-        // Only the first test with each CallOnFolio is queued: add() rejects the later ones.
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),
@@ -53,7 +48,6 @@ final class OrdinaryFolios extends TransitionSource {
         return plans;
     }
 
-    /** Returns the ordinary states, changed to have the backing and folio size of {@code call}. */
     private Set<State> ordinaryStates(CallOnFolio call) {
         Set<State> states = new LinkedHashSet<>();
         for (StartState ordinary : ORDINARY_STATES) {
@@ -65,7 +59,7 @@ final class OrdinaryFolios extends TransitionSource {
         return states;
     }
 
-    /** Returns four times the usual budget, since one job has to try all variants of its call. */
+    /** One job has to try all variants of its call. */
     @Override
     long stepsPerJob() {
         return 4 * SearchBudget.STEPS_PER_JOB;

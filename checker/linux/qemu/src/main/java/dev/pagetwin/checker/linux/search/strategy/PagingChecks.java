@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Checks the corpus's novel transitions against the {@link PagingRules}, the rules on reclaim and mlock. These jobs run
- * on top of the search's budget.
- */
+/** Checks novel transitions against the {@link PagingRules}, on top of the search's budget. */
 final class PagingChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 3;
 

@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Checks states whose pages differ between the patched and the unpatched kernel against the {@link PagingRules},
- * the rules on reclaim and mlock. These jobs run on top of the search's budget.
- */
+/** Checks states that differ from the base against the {@link PagingRules}, on top of the search's budget. */
 final class PagingChecksOfDifferences implements Source {
     /** Only one job of this source runs at a time, so a job is large enough to keep up with the search. */
     private static final int PROGRAMS_PER_JOB = 30;

@@ -20,22 +20,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The job that runs programs on a kernel and checks the two {@link PagingRules}: a full reclaim leaves no page
- * resident, and a present small page in a locked VMA is mlocked. Released kernels sometimes break these rules. So if a
- * program breaks one, the kernel without the patch (the <em>base</em>) runs the program too, and only a regression is
- * reported.
+ * Checks programs against the {@link PagingRules}. Released kernels sometimes break these rules, so the base runs a
+ * failing program too, and only a regression is reported.
  */
 record PagingJob(List<Program> programs) implements Job {
     /**
-     * Returns up to three programs that test one call, {@code move}, in the state {@code from}:
-     *
-     * <ol>
-     *   <li>Make the call, and then reclaim all pages.
-     *   <li>Lock all VMAs, and then make the call.
-     *   <li>If a VMA is locked after the call anyway: make the call, and only look at the pages.
-     * </ol>
-     *
-     * <p>Programs that the rules cannot judge are left out.
+     * Up to three programs: the call and then a full reclaim; the call in locked VMAs; and the call alone, if it leaves
+     * a VMA locked. Programs that the rules cannot judge are left out.
      */
     static List<Program> programsFor(Capabilities kernel, State from, Move move) {
         AddressSpace before = AddressSpace.of(kernel, from);
@@ -52,9 +43,7 @@ record PagingJob(List<Program> programs) implements Job {
         return programs;
     }
 
-    /**
-     * Adds the program that leads to {@code space}, with the rules turned on. Null stands for an impossible program.
-     */
+    /** Null stands for an impossible program. */
     private static void addIfRunnable(List<Program> programs, @Nullable AddressSpace space) {
         if (space != null && PagingRules.canJudge(space.program())) {
             Program program = space.program();
@@ -65,15 +54,14 @@ record PagingJob(List<Program> programs) implements Job {
     }
 
     /**
-     * Appends calls that unlock the pages, reclaim them, read one page back, and reclaim again. The read may bring in
-     * other pages by readahead. Returns null if the rules would not require all pages to be reclaimed.
+     * The read between the two reclaims may bring in other pages by readahead. Returns null if the rules would not
+     * require all pages to be reclaimed.
      */
     private static @Nullable AddressSpace withReclaim(AddressSpace after) {
         AddressSpace space = after.then(after.callsCoveringAllPages(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
         }
-        // These calls report the states of the pages, which the rules then judge.
         List<Call> observation = space.observationCalls(/* withVmasAndCounters= */ false);
         Call reclaim = PagingRules.fullReclaim(space.memory())
                 .with(Arg.MM, observation.get(0).mm());
@@ -85,7 +73,7 @@ record PagingJob(List<Program> programs) implements Job {
         return space.then(calls);
     }
 
-    /** Locks all VMAs, makes the call, and observes the pages. The lock is MLOCK_ONFAULT, so it faults no page in. */
+    /** The lock is MLOCK_ONFAULT, so it faults no page in. */
     private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
         AddressSpace locked = before.then(before.callsCoveringAllPages(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
@@ -99,7 +87,7 @@ record PagingJob(List<Program> programs) implements Job {
             Failure failure = patched.failure();
             MeteredKernel base = worker.base();
             worker.count(Counter.CHECKED_FOR_PAGING, patched.whyAbandoned() == null ? 1 : 0);
-            // A broken paging rule is "relative to the base": it counts only if the base does better. A crash is not.
+            // A broken paging rule counts only if the base does better. A crash always counts.
             if (base == null || failure == null || !failure.countsOnlyIfAbsentFromBase()) {
                 worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
                 continue;

@@ -23,10 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs the fixed test programs of each {@link Promise} once. A promise is a guarantee that the kernel's ABI gives to
- * user space. A change to any code may break a promise, so all promises are tested, whatever the patch changes.
- */
+/** Runs the programs of every {@link Promise} once, whatever the patch changes: a change to any code may break one. */
 final class PromisePrograms implements Source {
     private static final int PROMISES_PER_JOB = 7;
 
@@ -51,7 +48,6 @@ final class PromisePrograms implements Source {
         return Map.of("promises of the ABI that the search did not get to", (long) waiting.size());
     }
 
-    /** Runs the programs of the named promises. */
     record Batch(List<String> names) implements Job {
         @Override
         public void run(Worker worker) {
@@ -62,11 +58,9 @@ final class PromisePrograms implements Source {
             }
         }
 
-        /** Runs one program of a promise, if this kernel can, and counts its calls and failures for the promise. */
         private static void run(Worker worker, Promise promise, Program original) {
             Capabilities kernel = worker.kernels().features();
             Program program = new Program(original.setup().with(Arg.SWAP, kernel.anySwapDevice()), original.calls());
-            // Some promises can only be judged by a comparison with the base, the kernel without the patch.
             MeteredKernel base = promise.needsBase() ? worker.base() : null;
             // Programs that need a guest with more RAM are left to the class SlowPaths.
             boolean needsLargerGuest = program.uses(Arg.RAM);
@@ -79,15 +73,13 @@ final class PromisePrograms implements Source {
             Runner runner = worker.tested().forgetPrefixAndGetRunner();
             Outcome outcome = runner.run(program);
             worker.result().branches().addAll(outcome.trace().branchesSincePause());
-            // One program may have several different failures. Each failure gets an outcome and a report of its own.
             for (Outcome failing : BrokenPromises.separate(runner, outcome)) {
                 report(worker, failing);
             }
             if (base != null) {
                 compareTaggedCall(worker, outcome, base.forgetPrefixAndGetRunner());
             }
-            // The kernel must refuse the calls mte.refusal and guest.refusal. No other part of the search makes them,
-            // so a program with one is checked for memory leaks here, if it has run changed code.
+            // No other part of the search makes the calls that the kernel must refuse, so check them for leaks here.
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse
@@ -101,10 +93,7 @@ final class PromisePrograms implements Source {
                     worker.result().failures().size() - earlierFailures);
         }
 
-        /**
-         * Reports a failure. A failure of the kind BROKEN_PROMISE is also counted for the promise that its subject
-         * names, which need not be the one that the program was written for.
-         */
+        /** A BROKEN_PROMISE counts for the promise that it names, which need not be the program's own. */
         private static void report(Worker worker, Outcome outcome) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             Failure failure = outcome.failure();
@@ -113,10 +102,6 @@ final class PromisePrograms implements Source {
             }
         }
 
-        /**
-         * Compares a call on a tagged pointer with the base. If only one of the kernels accepts the pointer, that is
-         * reported as a regression.
-         */
         private static void compareTaggedCall(Worker worker, Outcome patched, Runner base) {
             Outcome unpatched = base.run(patched.program());
             boolean seemsToRegress = Regression.findBetween(unpatched, patched) != null;

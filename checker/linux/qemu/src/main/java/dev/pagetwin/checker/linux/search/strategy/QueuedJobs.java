@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A source of jobs that other sources have asked for. */
 final class QueuedJobs implements Source {
     private final String description;
     private final Deque<Job> jobs = new ArrayDeque<>();

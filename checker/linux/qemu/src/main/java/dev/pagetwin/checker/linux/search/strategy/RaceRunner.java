@@ -20,30 +20,16 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs races between two threads on the kernel under test, and records their failures, counters and coverage. In a
- * {@link Race}, the first thread's call is interrupted, and the second thread then makes its call. A <em>schedule</em>
- * is a race with the moment of that interrupt set.
- *
- * @param worker runs the current job, and collects its result
- * @param state the state of memory in which the races begin
- */
+/** Runs races, and records their failures, counters and coverage. A <em>schedule</em> is a race with its timing set. */
 record RaceRunner(Worker worker, State state, Dice dice) {
-    /**
-     * The budget of a job of {@link ManySchedules} or {@link FlushRaces}, in steps. A step is the cost of an average
-     * call.
-     */
     static final int JOB_STEPS = 2 * SearchBudget.STEPS_PER_JOB;
 
-    /**
-     * How long a reclaim call keeps trying. Reclaim needs several passes before it takes a page that was just written.
-     */
+    /** Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_MICROSECONDS = 800;
 
     /**
-     * Adapts a call to thread 0 or 1 of a race. Reclaim gets more time. A memory access is cut down to one granule, the
-     * 16 bytes that share a tag, and each thread gets a different granule. The reason is that the specification can
-     * judge a racing access only if it is a single instruction.
+     * Cuts each thread's access to a granule of its own, because the specification can judge a racing access only if it
+     * is a single instruction.
      */
     static Call adaptToThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {
@@ -52,25 +38,19 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         if (!call.type().isMemoryAccess()) {
             return call;
         }
-        // READ covers whole pages, so it becomes a LOAD of one granule.
         return call.withType(call.type() == CallType.READ ? CallType.LOAD : call.type())
                 .with(Arg.LEN, 1)
                 .with(Arg.GRANULES, 1)
                 .with(Arg.GRANULE, thread);
     }
 
-    /**
-     * Runs a race with its first call interrupted at a random moment. On one CPU, the second call is sometimes
-     * interrupted too. Returns whether the race has passed.
-     */
+    /** Returns whether the race has passed. */
     boolean runRandomSchedule(Race race) {
-        // Moments are counted in instructions. An interrupt arrives this many instructions late, so it is requested
-        // earlier.
+        // An interrupt arrives this many instructions late, so it is requested earlier.
         int latency = worker.interruptLatency(race.cpus());
-        // A profile is the timing of a call without a race. It is null if the call does not run to its end.
         Profile firstProfile = worker.profile(race.prefix(), race.calls().get(0));
         int delay = firstProfile == null ? 0 : firstProfile.draw(dice) - latency;
-        // The moment at which the second call is interrupted and the first call resumes; 0 means never.
+        // When the first call resumes; 0 means never.
         int resume = 0;
         if (race.cpus() == 1 && dice.oneIn(3)) {
             Profile secondProfile = worker.profile(race.prefix(), race.calls().get(1));
@@ -81,11 +61,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         return run(race.withTiming(delay, resume), firstProfile);
     }
 
-    /**
-     * Runs one schedule, and returns whether it has passed.
-     *
-     * @param firstProfile the timing of the first call without a race, or null if the call did not run to its end
-     */
+    /** Returns whether it has passed. {@code firstProfile} is null if the first call alone did not run to its end. */
     boolean run(Race race, @Nullable Profile firstProfile) {
         Outcome outcome = worker.tested().run(race.prefix(), race.program());
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
@@ -104,7 +80,6 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         return outcome.failure() == null;
     }
 
-    /** Counts whether the two calls really overlapped, and whether the first call then overtook the second. */
     private void countOverlap(Race race, Trace.Completion first, Trace.Completion second) {
         if (first.wasRunningAtStartOf(second)) {
             worker.count(Counter.OVERLAPPED, 1);
@@ -114,7 +89,6 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         }
     }
 
-    /** Adds a passed schedule to the job's result, with the code that its racing calls ran. */
     private void addSchedule(Race race, Outcome outcome, Profile firstProfile) {
         int last = race.firstCallNumber() + race.calls().size() - 1;
         Patch patch = worker.kernels().patch();

@@ -11,19 +11,12 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Combines several sources of test jobs into one. They take turns, one job at a time, in proportion to their weights.
- * This is smooth weighted round-robin: weights of 2 and 1 give the order A, B, A, and not A, A, B.
- */
+/** Smooth weighted round-robin over sources: weights of 2 and 1 give the order A, B, A, and not A, A, B. */
 final class RoundRobin implements Source {
     private static final class Member {
         final int weight;
         final Source source;
 
-        /**
-         * Each turn adds every member's weight to its credit. The member with the most credit then gets the turn, and
-         * the sum of all weights is subtracted from its credit.
-         */
         int credit;
 
         Member(int weight, Source source) {
@@ -34,23 +27,19 @@ final class RoundRobin implements Source {
 
     private final List<Member> members = new ArrayList<>();
 
-    /** The source of each job whose result has yet to come, oldest first. Results come in the order of the jobs. */
+    /** Results come in the order of the jobs. */
     private final Deque<Source> awaitingResult = new ArrayDeque<>();
 
     private @Nullable Source fallback;
     private int totalWeight;
 
-    /** Adds a source that gets {@code weight} turns in each round. */
     RoundRobin add(int weight, Source source) {
         members.add(new Member(weight, source));
         totalWeight += weight;
         return this;
     }
 
-    /**
-     * Adds a source, and makes it the fallback. If another source has no job when its turn comes, the fallback gets
-     * that turn. Without a fallback, the turn is skipped.
-     */
+    /** The fallback gets the turns for which another source has no job. Without one, they are skipped. */
     RoundRobin addFallback(int weight, Source source) {
         fallback = source;
         return add(weight, source);

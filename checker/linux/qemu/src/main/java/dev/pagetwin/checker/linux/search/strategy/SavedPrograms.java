@@ -20,22 +20,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Creates the jobs that replay saved counterexample files on the kernel under test. Each file runs once. */
+/** Replays each saved counterexample once. */
 public final class SavedPrograms implements Source {
     private static final int FILES_PER_JOB = 6;
 
-    /** The files to replay, in the order in which they run. */
     private final List<KernelInput> inputs;
-    /** The number of files, including the redundant ones. */
     private final int totalFiles;
-    /** How many of the inputs have been put into jobs. */
     private int sent;
 
     /**
-     * Creates the source. The files run in a random order, since neighbours in a directory are alike.
-     *
-     * @param redundant the names of the files to leave out, because they take no path of their own through the
-     *     functions that the patch changes
+     * The files run in a random order, since neighbours in a directory are alike. The {@code redundant} ones take no
+     * path of their own through the changed functions, and are left out.
      */
     public SavedPrograms(List<KernelInput> counterexamples, Set<String> redundant, Dice dice) {
         this.inputs = dice.shuffled(counterexamples.stream()
@@ -51,17 +46,14 @@ public final class SavedPrograms implements Source {
         return batch.isEmpty() ? null : new Batch(List.copyOf(batch));
     }
 
-    /** Replays some counterexamples. If there is no patch, it also records the code that each runs. */
     record Batch(List<KernelInput> inputs) implements Job {
         @Override
         public void run(Worker worker) {
-            // The base is the kernel without the patch.
             MeteredKernel base = worker.base();
             Replayer replayer = new Replayer(
                     worker.tested().forgetPrefixAndGetRunner(),
                     base == null ? null : base.forgetPrefixAndGetRunner(),
                     worker.kernels().features());
-            // The runner adds each kernel instruction that runs to this set.
             BitSet executed = replayer.runner().coverage();
             // Boot the guest now, so that the code of the boot is not attributed to the first file.
             replayer.runner().reset(Call.of(CallType.SETUP));

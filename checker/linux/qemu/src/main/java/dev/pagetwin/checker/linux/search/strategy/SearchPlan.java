@@ -17,22 +17,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Says how a search of a real kernel divides its budget among the {@link Source}s, which generate its test jobs.
+ * Divides a search's budget by weight among {@link Share}s, and within a share among the sources of a
+ * {@link RoundRobin}. The main strategy, the <em>directed search</em>, tests single calls and steers towards the
+ * changed code.
  *
- * <p>There are two levels of weights. The budget is divided among {@link Share}s, in proportion to their weights. A
- * share may combine several sources in a {@link RoundRobin}. There, {@code add(3, a).add(1, b)} gives three jobs in
- * four to {@code a}. A source that is added as the fallback also gets the turns for which another source has no job.
- *
- * <p>The main strategy is the <em>directed search</em>. It tests single calls, and steers towards the code that the
- * patch changes. One call in one state of memory is a <em>transition</em>.
- *
- * @param corpus the results so far, which all sources share
- * @param starts the initial states of the folio under test. Unless the user names them, they cover each valid pair of
- *     values.
- * @param reachingPatch transitions that are known to enter a changed function. Each is given as the state after its
- *     call.
- * @param counterexamples the files to replay
- * @param dice the random generator, from which those of the planners and sources are split off
+ * @param reachingPatch transitions known to enter a changed function, each as the state after its call
  */
 public record SearchPlan(
         Corpus corpus,
@@ -47,33 +36,25 @@ public record SearchPlan(
     private static final int RACES_WEIGHT = 10;
     private static final int RANDOM_WEIGHT = 10;
 
-    /** As much as all the everyday work. Such a share gets half of the budget until all its jobs have run. */
+    /** As much as all the everyday work: half of the budget, until all its jobs have run. */
     private static final int URGENT_WEIGHT = 100;
 
-    /** For following up differences between the patched and the unpatched kernel. Idle until one is seen. */
+    /** Idle until a difference from the base is seen. */
     private static final int DIFFERENCES_WEIGHT = 120;
 
-    /** For hibernation and gigantic pages. Idle most of the time. */
+    /** Idle most of the time. */
     private static final int SLOW_PATHS_WEIGHT = 48;
 
     // The checks of reclaim and mlock do not count against the budget. They may add this many percent to the work.
     private static final int PAGING_PERCENT = 2;
     private static final int PAGING_OF_DIFFERENCES_PERCENT = 50;
 
-    /** The weight of a fallback that runs only when the other sources have no job. */
     private static final int NO_TURNS_OF_ITS_OWN = 0;
 
-    /** These strategies start from transitions that the directed search has found. */
     private static final Set<Strategy> NEED_TRANSITIONS =
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
-    /**
-     * Returns the shares of the command {@code check}.
-     *
-     * @param chosen the strategies to run
-     * @param redundant the names of the counterexamples to leave out
-     * @param changedFiles the files of the patch, relative to the kernel tree
-     */
+    /** {@code changedFiles} are relative to the kernel tree. */
     public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         RacePlanner races = new RacePlanner(corpus, dice.split());
@@ -120,17 +101,14 @@ public record SearchPlan(
                 .add(1, TransitionLeakChecks.limited(planner));
     }
 
-    /** Replaces the directed search if that is not chosen. Finds only the transitions that other strategies need. */
+    /** Replaces the directed search if that is not chosen, and finds only what other strategies need. */
     private Source minimalSearch(TransitionPlanner planner) {
         return new RoundRobin()
                 .add(1, new SeedTransitions(planner, reachingPatch))
                 .addFallback(NO_TURNS_OF_ITS_OWN, DistantStates.untilPatchRuns(planner, starts));
     }
 
-    /**
-     * Tests the ABI's promises to user space, and only then replays the counterexamples. So a slow counterexample
-     * cannot use up the budget of the promises.
-     */
+    /** The promises come first, so that a slow counterexample cannot use up their budget. */
     private Source promisesThenCounterexamples(Set<String> redundant) {
         return new RoundRobin()
                 .add(1, new PromisePrograms(Promise.ALL))
@@ -161,23 +139,15 @@ public record SearchPlan(
         return new RoundRobin();
     }
 
-    /** Returns an extra share for a check, which gets half of the budget until the given transitions have run. */
     public Share urgentShareOfTransitions(List<State> transitions) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         return new Share(Strategy.DIRECTED, URGENT_WEIGHT, new SeedTransitions(planner, transitions));
     }
 
-    /**
-     * Returns an extra share that replays the counterexamples about a changed function. It gets half of the budget
-     * until all of them have run.
-     */
     public Share urgentShareOfReplays(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, URGENT_WEIGHT, new SavedPrograms(related, Set.of(), dice.split()));
     }
 
-    /**
-     * Returns the shares that build an index: a record of which calls reach which functions of the unpatched kernel.
-     */
     public List<Share> forIndex() {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source directed = new RoundRobin()
@@ -191,10 +161,6 @@ public record SearchPlan(
                 new Share(Strategy.RANDOM, RANDOM_WEIGHT, new RandomPrograms(corpus, starts, dice.split())));
     }
 
-    /**
-     * Returns the shares of the command {@code explore}. With a patch, failures are injected into the calls that reach
-     * it.
-     */
     public List<Share> forExplore(int depth) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source everyCall = new RoundRobin()
@@ -208,10 +174,6 @@ public record SearchPlan(
         return shares;
     }
 
-    /**
-     * Whether a strategy runs in a check: either it is chosen, or it is the directed search, whose transitions a chosen
-     * strategy needs.
-     */
     public static boolean isRunInCheck(Strategy strategy, Set<Strategy> chosen) {
         return chosen.contains(strategy)
                 || (strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS));

@@ -9,10 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Begins the directed search with the <em>seeds</em>: transitions that are already known to enter a changed function.
- * Most come from the index of the unpatched kernel.
- */
+/** Begins the directed search with transitions known to enter a changed function, most of them from the index. */
 final class SeedTransitions extends TransitionSource {
     private final Deque<State> waiting;
 

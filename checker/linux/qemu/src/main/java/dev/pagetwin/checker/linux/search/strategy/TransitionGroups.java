@@ -11,27 +11,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Chooses the earlier tests from which {@link ManyStates} derives its races. Such a test is a {@link Transition}: one
- * call in one state of memory. The {@link Corpus} holds them.
- *
- * <p>The transitions are grouped by type of call, kind of folio, and how near the call came to the patched code. The
- * groups take turns to supply a transition, and nearer groups get more turns.
- */
+/** Chooses the transitions for {@link ManyStates}. Their groups take turns, and those nearer to the patch get more. */
 final class TransitionGroups {
-    /**
-     * A call has one of three distances from the patch: it ran changed code, only entered a changed function, or did
-     * neither. At each greater distance, a group gets this many times fewer turns.
-     */
+    /** At each greater distance from the patch, a group gets this many times fewer turns. */
     private static final int DISTANCE_FACTOR = 4;
 
-    /**
-     * What the transitions of a group share: the type of call, the folio's backing (such as anonymous or shared) and
-     * size, and the distance from the patch.
-     */
     private record GroupKey(CallOnFolio call, Distance distance) {}
 
-    /** The transitions of the corpus that have one key. */
     static final class Group {
         private final Distance distance;
         private final List<Transition> transitions = new ArrayList<>();
@@ -41,10 +27,7 @@ final class TransitionGroups {
             this.distance = distance;
         }
 
-        /**
-         * The group's turns, weighted by its distance from the patch. The group with the lowest load gets the next
-         * turn.
-         */
+        /** The group with the lowest load gets the next turn. */
         private double load() {
             return (turns + 1) * StrictMath.pow(DISTANCE_FACTOR, distance.ordinal());
         }
@@ -53,7 +36,6 @@ final class TransitionGroups {
     private final Corpus corpus;
     private final Dice dice;
     private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
-    /** How many transitions of the corpus {@link #groupNewTransitions} has seen. */
     private int transitionsSeen;
 
     TransitionGroups(Corpus corpus, Dice dice) {
@@ -61,7 +43,6 @@ final class TransitionGroups {
         this.dice = dice;
     }
 
-    /** Takes in the corpus's new transitions, and returns the groups that are near enough to the patch. */
     List<Group> updateAndListUseful() {
         groupNewTransitions();
         // As the search gets nearer to the patch, groups that are further away are no longer useful.
@@ -71,7 +52,6 @@ final class TransitionGroups {
                 .toList();
     }
 
-    /** Sorts the new transitions of the corpus that are worth racing into their groups. */
     private void groupNewTransitions() {
         while (transitionsSeen < corpus.novelTransitions().size()) {
             Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
@@ -83,7 +63,6 @@ final class TransitionGroups {
         }
     }
 
-    /** Gives a turn to the candidate with the lowest load, and returns one of its transitions. */
     Transition draw(List<Group> candidates) {
         Group group = Collections.min(candidates, Comparator.comparingDouble(Group::load));
         group.turns++;

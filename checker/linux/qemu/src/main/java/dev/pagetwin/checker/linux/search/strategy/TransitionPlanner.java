@@ -19,31 +19,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Chooses which calls to test in a given state of memory. The aim is to try each call in many kinds of state, while the
- * call still runs the code that the patch changes.
- *
- * <p>For example, the state may be a swapped-out shared folio, and the call "mprotect the whole folio". Such a call,
- * whose pages are relative to the folio under test, is a {@link Move}. Once it has been tested in a state, it is
- * recorded as a {@link Transition}.
- *
- * <p>Several {@link TransitionSource}s share one planner, so that they do not repeat each other.
+ * Chooses the moves to test in a state, so that each is tried in many kinds of state and still runs changed code. The
+ * {@link TransitionSource}s share one planner, so that they do not repeat each other.
  */
 final class TransitionPlanner {
-    /**
-     * A call that is marked as slow costs about as much as this many other calls. To make up for that, only one in this
-     * many slow calls is kept.
-     */
+    /** A slow call costs about this many others, so only one in this many is kept. */
     private static final int SLOW_CALL_COST = 16;
 
-    /** The results of the search so far. */
     private final Corpus corpus;
 
     private final Dice dice;
 
-    /** Remembers in which kinds of state {@link #leastTriedMoves} has chosen each move. */
     private final MoveNovelty novelty = new MoveNovelty();
 
-    /** A hash of each state that was passed to {@link #markPlanned}. */
     private final Set<Integer> plannedStateHashes = new HashSet<>();
 
     private long spentSteps;
@@ -61,12 +49,11 @@ final class TransitionPlanner {
         return dice;
     }
 
-    /** Returns the moves that are possible in a state. */
     AvailableMoves availableMoves(State state) {
         return AvailableMoves.of(corpus.kernels().features(), state);
     }
 
-    /** Records that a job will test a state, and returns whether it is the first job to do so. */
+    /** Returns whether this is the first job to test the state. */
     boolean markPlanned(State state) {
         return plannedStateHashes.add(state.toString().hashCode());
     }
@@ -75,12 +62,10 @@ final class TransitionPlanner {
         spentSteps += steps;
     }
 
-    /** Returns the work of all finished jobs of the sources, in steps. A step is the cost of an average call. */
     long spentSteps() {
         return spentSteps;
     }
 
-    /** Returns a plan to test these moves in a state. Moves that were already tested in that state are left out. */
     TransitionPlan plan(State state, List<Move> moves, TransitionChecks wanted) {
         List<Move> newMoves = moves.stream()
                 .distinct()
@@ -89,7 +74,6 @@ final class TransitionPlanner {
         return new TransitionPlan(state, newMoves, adjustChecks(wanted));
     }
 
-    /** Returns the checks to make after each call. These are the wanted ones, except in three cases. */
     private TransitionChecks adjustChecks(TransitionChecks wanted) {
         if (corpus.buildsIndex()) {
             // The search only records which calls reach which functions, so the cheapest checks will do.
@@ -106,14 +90,12 @@ final class TransitionPlanner {
         return wanted;
     }
 
-    /** Whether the search has yet to enter some changed function, and no ordinary call has run changed code. */
     private boolean isPatchUnreached() {
         // Calls that run ELSEWHERE than in the patch count as useful until each changed function has been entered.
         boolean someChangedFunctionHasNotRun = corpus.maxUsefulDistance() == Distance.ELSEWHERE;
         return someChangedFunctionHasNotRun && !hasOrdinaryCallRunPatch();
     }
 
-    /** Whether a call has run changed code by itself, and not because a failure was injected into it. */
     private boolean hasOrdinaryCallRunPatch() {
         return corpus.hasRunPatchWithoutInjection();
     }
@@ -123,10 +105,6 @@ final class TransitionPlanner {
         return corpus.maxUsefulDistance() == Distance.AT_PATCH;
     }
 
-    /**
-     * Plans a transition's move in another state. Sometimes the same move by another process is tested too. A few
-     * further moves that may reach the patch are added.
-     */
     TransitionPlan repeatIn(State state, Transition transition) {
         List<Move> moves = new ArrayList<>();
         int otherProcess = transition.call().mm() == 0 ? 1 : 0;
@@ -139,15 +117,12 @@ final class TransitionPlanner {
         return plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
-    /**
-     * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
-     */
     List<Move> movesReachingPatch(State state, int count) {
         Distance maxDistance = acceptsNearMisses() ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
         return leastTriedMoves(state, move -> corpus.nearestDistanceOf(move).isWithin(maxDistance), count);
     }
 
-    /** Draws whether to accept moves that have entered a changed function, but have never run its changed code. */
+    /** A near miss has entered a changed function, but has never run its changed code. */
     private boolean acceptsNearMisses() {
         if (hasAllChangedCodeRun()) {
             return false;
@@ -155,10 +130,7 @@ final class TransitionPlanner {
         return !hasOrdinaryCallRunPatch() || dice.oneIn(4);
     }
 
-    /**
-     * Chooses up to {@code count} of the wanted moves that are possible in a state. It prefers the moves that have been
-     * tried least in similar states, and counts a try for each chosen move.
-     */
+    /** Counts a try for each chosen move. */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates = shuffleAndThinOut(
@@ -174,14 +146,12 @@ final class TransitionPlanner {
         return chosen;
     }
 
-    /** Returns the moves in a random order, without most of the slow ones. */
     List<Move> shuffleAndThinOut(List<Move> moves) {
         List<Move> offered = dice.shuffled(moves);
         offered.removeIf(move -> move.has(CallRow.Flag.SLOW) && !dice.oneIn(SLOW_CALL_COST));
         return offered;
     }
 
-    /** Returns up to {@code count} random moves, of which few are slow. */
     List<Move> shuffleAndThinOut(List<Move> moves, int count) {
         return shuffleAndThinOut(moves).stream().limit(count).toList();
     }

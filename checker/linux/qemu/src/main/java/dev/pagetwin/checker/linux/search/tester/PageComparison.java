@@ -10,22 +10,12 @@ import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import java.util.List;
 
 /**
- * Compares the pages that a call leaves on the kernel under test with those on the <em>base</em>, the kernel without
- * the patch. A difference need not be a bug. It goes into the job's result, so that later tests can start from it.
+ * Compares the pages that a call leaves with those on the base. A difference need not be a bug: it is recorded so that
+ * later tests can start from it.
  *
- * @param worker runs the current job, and collects its result
- * @param callNumber the position of the call in its program, counted from 1
+ * @param callNumber counted from 1
  */
 record PageComparison(Worker worker, int callNumber) {
-    /**
-     * Adds the state after a call to the job's result if its pages differ between the kernels, unless the call rules
-     * out a comparison.
-     *
-     * @param transition the record of the tested call
-     * @param after the address space after the call, as the specification predicts it
-     * @param ours the outcome on the kernel under test
-     * @param theirs the outcome on the base
-     */
     void recordIfDifferent(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
         ComparablePages ourView = pageProperties(ours);
         ComparablePages baseView = pageProperties(theirs);
@@ -48,11 +38,7 @@ record PageComparison(Worker worker, int callNumber) {
                         transition.ranPatch()));
     }
 
-    /**
-     * Returns the properties of the pages after the call, such as their flags. Some properties are invisible to a
-     * process, and our QEMU plugin reads them from kernel structures. These are included only if the plugin can read
-     * the same structures in both kernels.
-     */
+    /** Includes what the QEMU plugin reads from kernel structures only if it can read the same ones in both kernels. */
     private ComparablePages pageProperties(Outcome outcome) {
         ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
         return worker.kernels().canReadSameStructures() ? properties : properties.visibleOnly();

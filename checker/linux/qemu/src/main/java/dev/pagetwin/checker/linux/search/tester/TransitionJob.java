@@ -5,10 +5,7 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Move;
 import java.util.List;
 
-/**
- * The job that carries out several {@link TransitionPlan}s. The plans share the budget of {@code steps} equally. Unless
- * the job ends early, each plan tests at least one call, and further calls until it has used its share.
- */
+/** The plans share the budget of {@code steps} equally. Unless the job ends early, each tests at least one call. */
 public record TransitionJob(List<TransitionPlan> plans, long steps) implements Job {
     @Override
     public void run(Worker worker) {
@@ -26,7 +23,6 @@ public record TransitionJob(List<TransitionPlan> plans, long steps) implements J
         }
     }
 
-    /** Makes the moves of a plan, until the job as a whole has spent {@code stepLimit} steps. */
     private static void runPlan(Worker worker, TransitionPlan plan, long stepLimit) {
         TransitionTester tester = TransitionTester.enter(worker, plan.state());
         if (tester == null) {

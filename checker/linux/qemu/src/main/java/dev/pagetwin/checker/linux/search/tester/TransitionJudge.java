@@ -19,41 +19,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks the effect of a call that the {@link TransitionTester} has made on the kernel under test, and adds the call's
- * {@link Transition} to the result of the current job. The <em>base</em> is the kernel without the patch. The tester
- * chooses one of four checks, listed from the cheapest:
- *
- * <ol>
- *   <li>{@link #judgeOutcomeOnly} does not look at the pages.
- *   <li>{@link #readBack} swaps the pages out and reads them again.
- *   <li>{@link #readBackAndComparePages} also compares the states of the pages with those on the base.
- *   <li>{@link #compareKernels} compares everything observable with the base.
- * </ol>
- *
- * <p>Each check gets its verdict from {@link Verdicts}, and returns the outcome on the kernel under test.
+ * Checks the effect of a call that the {@link TransitionTester} has made, and adds its {@link Transition} to the job's
+ * result. Each check returns the outcome on the kernel under test.
  */
 final class TransitionJudge {
-    /**
-     * A call that has run on the kernel under test, and has yet to be judged.
-     *
-     * @param transition its record, still without a verdict. If that {@link Transition#hasNoCall has no call}, the test
-     *     is of the state itself
-     * @param after the address space after the call, as the specification predicts it
-     * @param code the kernel code that the call ran
-     */
+    /** A call that has yet to be judged. {@code after} is what the specification predicts. */
     record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
-    /**
-     * A digest lets the search recognise a state that it has reached before. This stands for one that is not needed.
-     */
     private static final String NO_DIGEST = "";
 
     private final Worker worker;
 
-    /** The calls that build the state in which the tested call is made. */
     private final Program stateProgram;
 
-    /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
+    /** Counted from 1. */
     private final int callNumber;
 
     private final Verdicts verdicts;
@@ -67,14 +46,12 @@ final class TransitionJudge {
         this.pageComparison = new PageComparison(worker, callNumber);
     }
 
-    /** Handles a state whose building has failed or ended early. It is recorded as a transition without a call. */
     void addUnbuiltState(Transition withoutCall, Outcome tested) {
         MeteredKernel base = worker.base();
         Result result = verdicts.judge(tested, base == null ? null : base.enter(stateProgram));
         addToResult(withoutCall.withResult(result), Code.NONE, NO_DIGEST);
     }
 
-    /** Records a call that ran no changed code, without examining its effect on the pages. */
     Outcome judgeOutcomeOnly(MadeCall call) {
         Outcome tested = call.outcome;
         // A call that built the state may still have run changed code, and so have broken this call.
@@ -90,13 +67,8 @@ final class TransitionJudge {
         return worker.kernels().patch().isRunBy(outcome.trace().immutableCoverage());
     }
 
-    /**
-     * Swaps the pages out after a call and reads them again, which shows lost data, dirty bits and tags.
-     *
-     * @param needsDigest whether to record a digest of the state after the call
-     */
+    /** Swaps the pages out and reads them again, which shows lost data, dirty bits and tags. */
     Outcome readBack(MadeCall call, boolean needsDigest) {
-        // A page report consists of further calls, which tell the state of each page, such as its flags.
         boolean reportsPages = needsDigest || call.transition.hasNoCall();
         Program program = reportsPages ? call.after.programWithPageReport() : call.after.program();
         Outcome tested = runReadBackAfter(program, call);
@@ -107,10 +79,7 @@ final class TransitionJudge {
         return tested;
     }
 
-    /**
-     * As {@link #readBack}, and the base makes the call too. Its run shows whether the pages differ between the
-     * kernels. It also shows the call's path through the code that the patch removes.
-     */
+    /** The base's run also shows the call's path through the code that the patch removes. */
     Outcome readBackAndComparePages(MadeCall call, MeteredKernel base, boolean needsDigest) {
         Program program = call.after.programWithPageReport();
         Outcome tested = runReadBackAfter(program, call);
@@ -124,18 +93,16 @@ final class TransitionJudge {
             patchPartsRun = plusOldCodeRun(patchPartsRun, onBase.trace(), differs);
         }
 
-        // The base has not read the pages back. So if anything looks wrong, it runs again, with the whole program.
+        // The base has not read the pages back, so if anything looks wrong, it runs the whole program.
         boolean looksWrong = mayShowRegression(call, tested) || onBase.failure() != null;
         Result result = verdicts.judgeAndConsultBase(tested, looksWrong);
         Transition transition = addReadBackToResult(call, result, patchPartsRun, testedBehaviour.pages(), needsDigest);
-        // A guest pauses once its program has run to the end without a failure.
         if (result == Result.PASSED && onBase.isPaused()) {
             pageComparison.recordIfDifferent(transition, call.after, tested, onBase);
         }
         return tested;
     }
 
-    /** Makes a call on both kernels, and compares all that a process can observe after it. */
     Outcome compareKernels(MadeCall call, MeteredKernel base) {
         Program program = call.after.comparisonProgram();
         MeteredKernel.Observed tested = observe(worker.tested(), program);
@@ -156,12 +123,10 @@ final class TransitionJudge {
         return tested.outcome();
     }
 
-    /** Runs a program that begins with the state's calls, with no other program before it. */
     private MeteredKernel.Observed observe(MeteredKernel kernel, Program program) {
         return kernel.observe(/* earlier= */ null, stateProgram, program);
     }
 
-    /** Lets the guest go on after a call: it runs the rest of {@code program}, and then reads the pages back. */
     private Outcome runReadBackAfter(Program program, MadeCall call) {
         // In a test of the state itself, the tester has read the pages back already.
         boolean hasReadBack = call.transition.hasNoCall();
@@ -172,7 +137,6 @@ final class TransitionJudge {
         return worker.tested().resume(stateProgram, program.followedBy(call.after.readBackCalls()));
     }
 
-    /** Whether an outcome has something, such as an early end, that is a bug only if the base does better. */
     private boolean mayShowRegression(MadeCall call, Outcome tested) {
         int firstCallToJudge = call.transition.hasNoCall() ? 1 : callNumber;
         return Regression.needsRunOnBase(tested, firstCallToJudge);
@@ -183,8 +147,7 @@ final class TransitionJudge {
     }
 
     /**
-     * Extends the parts of the patch that a call has run by the old code that it ran on the base. That is the code
-     * which the patch deletes or replaces.
+     * Old code is what the patch deletes or replaces.
      *
      * @param differs whether the call had another result or left other page states on the base
      */
@@ -195,7 +158,6 @@ final class TransitionJudge {
         return patchPartsRun.withBase(oldCodeRun, baseTrace.branchesOfCalls(callNumber, callNumber), differs);
     }
 
-    /** Completes a call's transition with what a read-back has found, adds it to the job's result, and returns it. */
     private Transition addReadBackToResult(
             MadeCall call, Result result, Reach patchPartsRun, List<PageState> pages, boolean needsDigest) {
         Transition transition =
@@ -204,12 +166,6 @@ final class TransitionJudge {
         return transition;
     }
 
-    /**
-     * Adds a transition to the job's result.
-     *
-     * @param code the kernel code that its call ran
-     * @param stateDigest the digest of the state after the call, or {@link #NO_DIGEST}
-     */
     private void addToResult(Transition transition, Code code, String stateDigest) {
         worker.result().transitions().add(new JobResult.TestedTransition(transition, code, stateDigest));
         if (transition.hasNoInjectedFailure()) {

@@ -4,5 +4,5 @@ import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import java.util.List;
 
-/** The calls to test in one state. Each call is made on its own, from a snapshot of that state. */
+/** Each call is made on its own, from a snapshot of the state. */
 public record TransitionPlan(State state, List<Move> moves, TransitionChecks checks) {}

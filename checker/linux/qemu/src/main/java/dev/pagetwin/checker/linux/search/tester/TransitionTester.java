@@ -22,33 +22,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests single calls in one state of memory, on a kernel in QEMU. A call is given as a {@link Move}, which names its
- * pages relative to the folio under test. The record of one tested call, with its state and verdict, is a {@link
- * Transition}.
- *
- * <ol>
- *   <li>{@link #enter} builds the state in the guest, and takes a snapshot.
- *   <li>Each {@link #test} restores the snapshot, and makes one call on the kernel under test.
- *   <li>The {@link TransitionJudge} then checks the effect of the call, and adds the transition to the job's result.
- * </ol>
- *
- * <p>To test the state itself, pass {@link Move#NO_CALL}. That test only swaps the state's pages out and reads them
- * back.
+ * Tests single calls in one state, each from a snapshot, and passes them to the {@link TransitionJudge}.
+ * {@link Move#NO_CALL} tests the state itself, by a read-back.
  */
 public final class TransitionTester {
-    /** The result of a transition until the judge replaces it. */
     private static final Result NOT_YET_JUDGED = Result.MISSED_PATCH;
 
     private final Worker worker;
     private final State state;
 
-    /** The VMAs of the state, as the specification predicts them. They turn a move into a call with real addresses. */
     private final AddressSpace space;
 
-    /** The calls that build the state. The snapshot is taken after them. */
     private final Program stateProgram;
 
-    /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
+    /** Counted from 1. */
     private final int callNumber;
 
     private final TransitionJudge judge;
@@ -65,10 +52,7 @@ public final class TransitionTester {
         this.judge = new TransitionJudge(worker, stateProgram, callNumber);
     }
 
-    /**
-     * Builds a state on the kernel under test. Returns null if the state is impossible on this kernel, or if one of the
-     * calls that build it fails or ends the program early. A failure is added to the job's result.
-     */
+    /** Returns null if the state is impossible or its building ends early. A failure is added to the job's result. */
     public static @Nullable TransitionTester enter(Worker worker, State state) {
         AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
         if (space == null) {
@@ -76,11 +60,9 @@ public final class TransitionTester {
         }
         TransitionTester tester = new TransitionTester(worker, state, space);
         Outcome outcome = worker.tested().enter(tester.stateProgram);
-        // The guest pauses once a program has run to its end without a failure.
         if (outcome.isPaused()) {
             return tester;
         }
-        // Record the attempt to build the state as a transition that has no call of its own.
         Program program = space.programFollowedBy(List.of(Move.NO_CALL.call()));
         Transition withoutCall = tester.unjudgedTransition(Move.NO_CALL, program, Reach.NONE, /* steps= */ 0);
         tester.judge.addUnbuiltState(withoutCall, outcome);
@@ -91,19 +73,12 @@ public final class TransitionTester {
         return space;
     }
 
-    /**
-     * Makes a call, checks it, and adds its transition to the job's result.
-     *
-     * @return the outcome on the kernel under test, or null if there was nothing to test. That is so if the call is
-     *     impossible in this state, if this tester has made it before, or if a failure that was to be injected into it
-     *     did not happen.
-     */
+    /** Returns null if the call is impossible or was made before, or if its injected failure did not happen. */
     public @Nullable Outcome test(Move move, TransitionChecks checks) {
         MadeCall call = runCall(move);
         return call == null ? null : check(call, checks);
     }
 
-    /** Chooses which of the judge's checks suits the wanted ones and this call, and makes it. */
     private Outcome check(MadeCall call, TransitionChecks wanted) {
         Transition transition = call.transition();
         boolean callMissedPatch = transition.hasCall() && !transition.ranPatch();
@@ -126,25 +101,20 @@ public final class TransitionTester {
         return judge.readBack(call, needsDigest);
     }
 
-    /**
-     * Returns the base, which is the kernel without the patch. Returns null if there is none, or if an injected failure
-     * or one of the state's calls rules out a comparison with it.
-     */
     private @Nullable MeteredKernel comparableBase(Transition transition) {
         boolean isComparable = Transition.canCompareKernelsAfter(state.moves()) && transition.hasNoInjectedFailure();
         return isComparable ? worker.base() : null;
     }
 
     /**
-     * Whether the search needs to know which old code a call runs on the base. Suppose that the patch deletes an {@code
-     * if}. Then two calls run the same new code, and only the base shows that they are different cases.
+     * If the patch deletes an {@code if}, two calls run the same new code, and only the base shows that they are
+     * different cases.
      */
     private boolean needsPathOnBase(Transition transition) {
         boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
         return patchRemovesCode && transition.hasCall() && transition.ranPatch();
     }
 
-    /** Makes a call on the kernel under test. Returns null in the cases that {@link #test} lists. */
     private @Nullable MadeCall runCall(Move move) {
         Call call = space.place(move);
         boolean isRepeat = !callsMade.add(call);
@@ -173,17 +143,13 @@ public final class TransitionTester {
         return new MadeCall(transition, after, outcome, code);
     }
 
-    /**
-     * Whether a call returned before it reached the failure that was to be injected. For example, {@code fail-nth=5}
-     * makes the fifth allocation fail, but the call made only three.
-     */
+    /** For example, {@code fail-nth=5} on a call that makes only three allocations. */
     private boolean endedBeforeInjectedFailure(Call call, Outcome outcome) {
         Trace.Completion completion = outcome.trace().completion(callNumber);
         boolean returnedWithoutInjection = completion != null && !completion.injected();
         return call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection;
     }
 
-    /** Creates a transition without a verdict or observations. */
     private Transition unjudgedTransition(Move move, Program program, Reach reach, int steps) {
         return new Transition(
                 state,

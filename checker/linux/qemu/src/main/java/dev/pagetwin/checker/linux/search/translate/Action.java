@@ -20,24 +20,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of the specification that together make up one system call, page fault or pass of reclaim.
- *
- * <p>A counterexample lists single steps. On a real kernel, a program can only start a whole action, and cannot suspend
- * it. So the {@link Translator}, which turns a counterexample into a program, first groups the steps into actions. A
- * counterexample in which two actions interleave cannot be translated.
+ * The steps of the specification that make up one system call, page fault or pass of reclaim. A program can only start
+ * a whole action, so a counterexample in which two interleave cannot be translated.
  *
  * @param number the number of its first step, from 1
- * @param ops the steps
- * @param before the specification's state before the steps
- * @param after the state after its steps; a counterexample may end in the middle of its last action
+ * @param after a counterexample may end in the middle of its last action
  */
 record Action(int number, List<Op> ops, Machine before, Machine after) {
     /**
-     * Groups steps into actions. A step begins a new action if nothing is in progress before it. Otherwise it joins the
-     * action in progress. The exception is a read that changes no state: it becomes a separate action, which is placed
-     * after the action that it interrupted.
+     * A read that changes no state becomes a separate action, after the one that it interrupted.
      *
-     * @param known the operations that pagetwin can translate
      * @throws Untranslatable if user space cannot cause a step, or two actions interleave
      */
     static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
@@ -70,7 +62,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return ops.get(0);
     }
 
-    /** Returns the action's first step of a type, or null. */
     <T extends Op> @Nullable T findStep(Class<T> type) {
         for (Op op : ops) {
             if (type.isInstance(op)) {
@@ -88,16 +79,11 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return "step " + number + " (" + Ops.kindOf(firstStep()).name() + ")";
     }
 
-    /** Returns the exception that says why no program can cause this action. */
     Untranslatable cannotBeCaused(String reason) {
         return new Untranslatable(text() + " cannot be caused: " + reason);
     }
 
-    /**
-     * Returns this action with one more step.
-     *
-     * @throws Untranslatable if the step belongs to another action, which would be a race
-     */
+    /** @throws Untranslatable if the step belongs to another action, which would be a race */
     private Action followedBy(Action singleStep) throws Untranslatable {
         MmId mm = mm();
         MmId other = singleStep.mm();
@@ -110,7 +96,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return new Action(number, joined, before, singleStep.after);
     }
 
-    /** Returns the process of the first step, or null if the step names none. */
     private @Nullable MmId mm() {
         for (OpKind.Arg arg : Ops.kindOf(firstStep()).args()) {
             if (arg.name().equals("mm") && arg.of(firstStep()) instanceof MmId mm) {
@@ -120,11 +105,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return null;
     }
 
-    /**
-     * Checks that a program on a real kernel can cause this action's first step.
-     *
-     * @param result the result that the step has in the specification
-     */
     private void requireCausable(Result result) throws Untranslatable {
         OpKind kind = Ops.kindOf(firstStep());
         String reason = ActionSteps.whyImpossible(kind);
@@ -134,8 +114,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         if (firstStep() instanceof Raced) {
             throw cannotBeCaused("it needs an access of another CPU inside a PTE accessor");
         }
-        // The specification rejects a step whose precondition is false, and no program can cause such a step. A KSM
-        // merge is the exception: a program can ask KSM to merge pages that KSM must then refuse.
+        // No program can cause a rejected step, except that it can ask KSM to merge pages that KSM must refuse.
         if (result instanceof Result.Rejected rejected && !(firstStep() instanceof Ksm.Merge)) {
             throw cannotBeCaused(
                     "the specification rejects it (" + rejected.reason().text() + ")");
@@ -145,7 +124,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         }
     }
 
-    /** Whether an argument of the first step makes something fail inside the kernel. */
     private boolean injectsFailure(OpKind.Arg arg) {
         Object value = arg.of(firstStep());
         if (value == null) {
@@ -158,7 +136,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return failsAllocation || losesRace;
     }
 
-    /** Returns whether no system call, swapoff or writeback is in progress, and no action holds a folio lock. */
     private static boolean hasNothingInProgress(Machine machine) {
         if (machine.swapoffRunning() || machine.mms().any(mm -> mm.call() != null)) {
             return false;

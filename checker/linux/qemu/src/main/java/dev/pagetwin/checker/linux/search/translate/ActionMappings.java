@@ -14,34 +14,29 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Looks up the addresses at which processes map a page or a swap slot, in the specification's state before or after an
- * {@link Action}. An action is the steps of one system call, page fault or pass of reclaim. Its steps name page frames
- * and swap slots, but {@link Triggers} needs addresses to cause the action with system calls.
+ * Looks up the addresses that map a page or a swap slot around an {@link Action}, since {@link Triggers} needs
+ * addresses.
  */
 record ActionMappings(Action action) {
-    /** Returns the ranges, in all processes, that map a page's folio before the action. */
     List<Range> rangesMappingFolioOf(Pfn page) {
         List<Pfn> folio = action.before().pagesOf(page);
         return rangesWhere((mm, va) ->
                 action.before().mm(mm).ptes().get(va) instanceof Pte.Present pte && folio.contains(pte.page()));
     }
 
-    /** Returns the range that maps the folio at an address, or only that page if nothing is mapped. */
     Range rangeOfFolioAt(MmId mm, Va va) {
         Range singlePage = new Range(mm.index(), va.index(), 1);
         Pfn page = action.before().mm(mm).page(va);
         if (page == null) {
             return singlePage;
         }
-        // One of this process's ranges contains the address. They are in ascending order, so that range is the first
-        // to end after the address.
+        // The ranges ascend, so the first that ends after the address contains it.
         return rangesMappingFolioOf(page).stream()
                 .filter(range -> range.mm() == mm.index() && range.va() + range.len() > va.index())
                 .findFirst()
                 .orElse(singlePage);
     }
 
-    /** Returns, for all processes, the ranges of consecutive addresses that pass a test. */
     List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
         List<Range> ranges = new ArrayList<>();
         for (MmId mm : action.before().mms().keys()) {
@@ -50,7 +45,6 @@ record ActionMappings(Action action) {
         return ranges;
     }
 
-    /** Whether a page is mapped at an address after the action. */
     boolean isMappedAfterwards(MmId mm, Va va) {
         return action.after().mm(mm).page(va) != null;
     }
@@ -59,13 +53,9 @@ record ActionMappings(Action action) {
         return action.before().mm(mm).vmas().at(va).prot().writable();
     }
 
-    /**
-     * Whether the page at an address is swapped out to this slot before the action. For an anonymous page the PTE
-     * records the slot, and for a file page the page cache does.
-     */
+    /** For an anonymous page the PTE records the slot, and for a file page the page cache does. */
     boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
         Machine machine = action.before();
-        // An address with a file offset is in a file mapping.
         var vma = machine.mm(mm).vmas().get(va);
         Offset offset = vma == null ? null : vma.offset();
         if (offset == null) {

@@ -47,18 +47,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Two tables for grouping a counterexample's steps into {@link Action}s. An action is the steps of one system call,
- * page fault or pass of reclaim, which a program on a real kernel can only start as a whole.
- *
- * <p>The first table says which steps can continue an action, given its first step. The second lists the steps that no
- * program can cause, with the reason. Any other step is a whole action by itself. Both tables name a step by the class
- * of its operation ({@link Op}).
+ * Which steps can continue an {@link Action}, and which no program can cause. Any other step is a whole action by
+ * itself.
  */
 final class ActionSteps {
-    /** Maps the first step of an action to the steps with which the kernel may continue the action. */
     private static final Map<Class<?>, List<Class<?>>> LATER_STEPS = new HashMap<>();
 
-    /** Maps each step that no program can cause to the reason. */
     private static final Map<Class<?>, String> IMPOSSIBLE = new HashMap<>();
 
     static {
@@ -161,7 +155,6 @@ final class ActionSteps {
 
     private ActionSteps() {}
 
-    /** A row of {@link #LATER_STEPS} that is being written. */
     private record Row(Class<? extends Op> firstStep) {
         void mayContinueWith(Class<?>... laterSteps) {
             LATER_STEPS.put(firstStep, List.of(laterSteps));
@@ -178,17 +171,14 @@ final class ActionSteps {
         }
     }
 
-    /** Whether {@code step} can belong to the action that {@code first} starts. */
     static boolean mayFollow(Op first, Op step) {
         return LATER_STEPS.getOrDefault(first.getClass(), List.of()).contains(step.getClass());
     }
 
-    /** Why no program can cause this kind of step, or null if {@link #IMPOSSIBLE} does not list it. */
     static @Nullable String whyImpossible(OpKind kind) {
         return IMPOSSIBLE.get(kind.type());
     }
 
-    /** Whether this kind of step can be a later step of some action. */
     static boolean continuesAnAction(OpKind kind) {
         return LATER_STEPS.values().stream().anyMatch(steps -> steps.contains(kind.type()));
     }

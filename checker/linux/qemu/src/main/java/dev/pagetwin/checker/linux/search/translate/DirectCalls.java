@@ -30,18 +30,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Translates a step of the specification into a call for a real kernel, if the step corresponds directly to one. A call
- * is a system call or a memory access. It is appended to the {@link Script}, the program that is being built. {@link
- * Triggers} handles the other steps, such as reclaim.
- *
- * <p>The <em>model</em> is the specification's small machine, so sizes must be scaled. Each page of the model stands
- * for {@link Script#scale} real pages. A granule is the piece of a page that has one tag. If a page of the model has
- * two granules, then each stands for half of the granules of a real page.
- *
- * @param bounds the sizes of the model
+ * Translates the steps that correspond directly to a call. Each page of the model stands for {@link Script#scale} real
+ * pages, and each of its granules for an equal share of a real page's.
  */
 record DirectCalls(Script script, Bounds bounds) {
-    /** Adds the calls for a step. Returns false, and adds nothing, if the step has no direct call. */
+    /** Returns false, and adds nothing, if the step has no direct call. */
     boolean add(Op op) throws Untranslatable {
         if (op instanceof Mremap remap) {
             addMremap(remap);
@@ -63,11 +56,6 @@ record DirectCalls(Script script, Bounds bounds) {
         return call != null;
     }
 
-    /**
-     * Returns the call for a step that {@link OpCalls} lists, such as munmap, or null for other steps. Scales the
-     * call's pages and granules to real ones. {@link Call#with} ignores an argument that a call does not take, so an
-     * munmap gets no granules.
-     */
     private @Nullable Call forSimpleStep(Op op) {
         Call call = OpCalls.of(op);
         if (call == null) {
@@ -80,7 +68,6 @@ record DirectCalls(Script script, Bounds bounds) {
         return op instanceof Store ? onGranules(call, 0, bounds.granules()) : onGranule(call, call.get(Arg.GRANULE));
     }
 
-    /** Returns the memory access for a step that stores tags or touches a page, or null for other steps. */
     private @Nullable Call forAccess(Op op) {
         int granuleCount = bounds.granules();
         if (op instanceof TagRange step) {
@@ -95,7 +82,6 @@ record DirectCalls(Script script, Bounds bounds) {
         return null;
     }
 
-    /** Returns an access that causes the page fault of a step, or null if the step is no such fault. */
     private @Nullable Call forPageFault(Op op) {
         return switch (op) {
             case ZeroPage.Fault fault -> onPage(CallType.READ, fault.mm(), fault.va());
@@ -115,8 +101,8 @@ record DirectCalls(Script script, Bounds bounds) {
     private @Nullable Call forOtherStep(Op op) {
         return switch (op) {
             case Madvise step ->
-                // This is MADV_PAGEOUT, since OpCalls has handled MADV_DONTNEED. In the model it is only a hint, and
-                // separate steps do the reclaim. So it becomes MADV_COLD, which does not reclaim the pages either.
+                // In the model, MADV_PAGEOUT is only a hint, and separate steps do the reclaim. So it becomes
+                // MADV_COLD.
                 script.callOn(CallType.COLD, step.mm(), step.va(), step.len());
             case Willneed step -> onPage(CallType.WILLNEED, step.mm(), step.va());
             case Pin step -> onPage(CallType.PIN, step.mm(), step.va());
@@ -128,7 +114,6 @@ record DirectCalls(Script script, Bounds bounds) {
         };
     }
 
-    /** Adds the calls for an mremap: an munmap of the tail if it shrinks, and an mremap if it moves or grows. */
     private void addMremap(Mremap step) throws Untranslatable {
         int oldPages = step.len();
         int newPages = step.size();
@@ -160,7 +145,6 @@ record DirectCalls(Script script, Bounds bounds) {
         return onGranules(call, granule, granule + 1);
     }
 
-    /** Restricts a call to the real granules that the model's granules {@code first} to {@code end - 1} stand for. */
     private Call onGranules(Call call, int first, int end) {
         int realFirst = first * Content.GRANULES / bounds.granules();
         int realEnd = end * Content.GRANULES / bounds.granules();

@@ -18,29 +18,21 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A program for a real kernel, which the {@link Translator} is building from the steps of a counterexample. The program
- * is a list of calls: system calls and memory accesses. The script also notes what the page tables must show when the
- * program runs.
- *
- * <p>The <em>model</em> is the specification's small machine, whose large folios, contpte blocks and PMD mappings may
- * have as few as two pages. So one page of the model stands for {@link #scale} real pages.
+ * The program that the {@link Translator} is building, and what the page tables must show when it runs. The model's
+ * large folios may have as few as two pages, so one of its pages stands for {@link #scale} real pages.
  */
 final class Script {
-    /** The number of real pages that stand for one page of the model. */
     final int scale;
 
-    /** What the page tables must show if the kernel has really taken the steps that the program provokes. */
     final List<StepEffect> expectedEffects = new ArrayList<>();
 
-    /** Notes for the report on how the program differs from the counterexample. */
     final Set<String> caveats = new TreeSet<>();
 
     private final List<Call> calls = new ArrayList<>();
 
-    /** The predicted processes and VMAs after the calls so far. Its addresses count real pages. */
+    /** The prediction after the calls so far, in real pages. */
     private Memory memory;
 
-    /** Starts an empty program. {@code setup} holds the program's settings, such as its kind of swap device. */
     Script(Call setup, int scale) {
         this.scale = scale;
         this.memory = Memory.initial(setup);
@@ -50,12 +42,10 @@ final class Script {
         return new Program(memory.setup(), calls);
     }
 
-    /** Converts a folio order of the model to the real order. */
     int realOrder(int order) {
         return order + Integer.numberOfTrailingZeros(scale);
     }
 
-    /** Returns a call on pages of the model, scaled to real pages. Does not append the call. */
     Call callOn(CallType type, MmId mm, Va va, int len) {
         return callOn(type, new Range(mm.index(), va.index(), len));
     }
@@ -67,21 +57,13 @@ final class Script {
                 .with(Arg.LEN, pages.len() * scale);
     }
 
-    /**
-     * Returns a call for which the calling process does not matter. If the call takes a swap device, as swapoff does,
-     * it gets the program's device. Does not append the call.
-     */
     Call callByAnyProcess(CallType type) {
         return Call.of(type)
                 .with(Arg.MM, liveProcesses().stream().findFirst().orElse(0))
                 .with(Arg.SWAP, memory.setup().get(Arg.SWAP));
     }
 
-    /**
-     * Appends a call.
-     *
-     * @throws Untranslatable if pagetwin cannot predict what the call does after the calls so far
-     */
+    /** @throws Untranslatable if pagetwin cannot predict what the call does after the calls so far */
     void add(Call call) throws Untranslatable {
         Memory after = new Step(List.of(call)).predictVmas(memory);
         if (after == null) {
@@ -91,21 +73,14 @@ final class Script {
         memory = after;
     }
 
-    /**
-     * Records that the call which was added last must have an effect, such as reclaim, on the first page of its range.
-     *
-     * @param action the steps of the counterexample that the call is meant to cause
-     */
+    /** The call added last must have this effect on the first page of its range. */
     void expect(Action action, StepEffect.Kind kind) {
         int lastCallNumber = calls.size(); // counted from 1
         int firstPage = calls.get(lastCallNumber - 1).va();
         expectedEffects.add(new StepEffect(action.text(), kind, lastCallNumber, firstPage));
     }
 
-    /**
-     * Whether swap is on a loop device. Its I/O is asynchronous, so {@code MADV_PAGEOUT} leaves pages in the swap
-     * cache.
-     */
+    /** A loop device's I/O is asynchronous, so {@code MADV_PAGEOUT} leaves pages in the swap cache. */
     boolean hasAsynchronousSwap() {
         return memory.setup().is(Arg.SWAP, "loop");
     }
@@ -119,14 +94,8 @@ final class Script {
         add(callByAnyProcess(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
     }
 
-    /**
-     * Appends calls that read all pages, swap them out and read them again. If the kernel has lost a dirty bit or a
-     * page flag, only the second read shows the damage.
-     *
-     * @param canReclaim whether the kernel has the memory cgroups that {@link #reclaimAll} needs
-     */
+    /** Reads all pages, swaps them out and reads again: only the second read shows a lost dirty bit or page flag. */
     void addFinalReads(boolean canReclaim) throws Untranslatable {
-        // Make the unreadable ranges readable.
         addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         addOnMappedRanges(Call.of(CallType.READ), _ -> true);
         addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
@@ -139,7 +108,6 @@ final class Script {
         addOnMappedRanges(Call.of(CallType.READ), _ -> true);
     }
 
-    /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
     private void addOnMappedRanges(Call call, Predicate<Vma> isIncluded) throws Untranslatable {
         for (int mm : liveProcesses()) {
             Predicate<Integer> isSelected = va -> memory.vma(mm, va).mapped() && isIncluded.test(memory.vma(mm, va));
@@ -149,7 +117,6 @@ final class Script {
         }
     }
 
-    /** Returns the ranges of consecutive pages that pass a test, among the first {@code pages} pages of a process. */
     static List<Range> ranges(int mm, int pages, Predicate<Integer> isIncluded) {
         List<Range> ranges = new ArrayList<>();
         int rangeStart = 0;

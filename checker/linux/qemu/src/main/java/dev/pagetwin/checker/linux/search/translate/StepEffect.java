@@ -4,20 +4,17 @@ import dev.pagetwin.checker.linux.oracle.PageTables;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The evidence that the kernel has taken a step that a program tried to provoke: a state of one page-table descriptor.
- * A kernel is free not to take the step, so missing evidence makes the replay a SKIP, and is no bug.
+ * The evidence, in one descriptor, that the kernel has taken a provoked step. A kernel is free not to, so missing
+ * evidence makes the replay a SKIP, and is no bug.
  *
- * @param step names the step in messages
  * @param call the number of the call after which the evidence must show, counted from 1
- * @param page the page whose descriptor is examined
  */
 record StepEffect(String step, Kind kind, int call, int page) {
-    /** The type bits of a descriptor. They are not zero in a present PTE, even with {@code PROT_NONE}. */
+    /** Not zero in a present PTE, even with {@code PROT_NONE}. */
     private static final long TYPE_MASK = 3;
 
     private static final long TYPE_BLOCK = 1;
 
-    /** The bits of the physical address in a descriptor: 12 to 47. */
     private static final long FRAME_MASK = (1L << 48) - (1 << 12);
 
     enum Kind {
@@ -34,7 +31,7 @@ record StepEffect(String step, Kind kind, int call, int page) {
         }
     }
 
-    /** Returns whether the descriptors before and after the call show the step. Either is null if it was not read. */
+    /** Either array is null if it was not read. */
     boolean isShownBy(long @Nullable [] before, long @Nullable [] after) {
         if (after == null) {
             return false;

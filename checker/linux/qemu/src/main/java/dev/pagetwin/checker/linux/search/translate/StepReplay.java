@@ -21,32 +21,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays a counterexample on a real kernel. The counterexample consists of steps of the specification.
- *
- * <ol>
- *   <li>The {@link Translator} turns the steps into a program of system calls.
- *   <li>The program runs with the usual checks, such as that no data or tag is lost. Only those checks can make the
- *       replay fail.
- *   <li>If it passes, the page tables must show that the kernel has really taken the steps; see {@link StepEffect}.
- *       Otherwise the pass proves nothing, and the replay is reported as skipped.
- * </ol>
+ * Replays a counterexample of the specification's steps on a real kernel. Only the usual checks can make it fail. A
+ * pass without the expected {@link StepEffect}s proves nothing, and is reported as skipped.
  */
 public final class StepReplay {
-    /** The number of pages that {@link #onCrowdedSwapDevice} swaps out in advance: half of the device. */
+    /** Half of the device. */
     private static final int FILLER_PAGES = 3;
 
-    /** The invariant of the specification that is broken if saved tags are never freed. */
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these invariants. */
     public static final Set<String> LEAK_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_LEAK);
 
-    /**
-     * The result of a replay.
-     *
-     * @param message one line: what was tested, the failure, or the reason for skipping
-     * @param finding the failing program and its failure; null if the replay has not failed
-     */
     public record Result(
             ReplayEnd end, String message, @Nullable Finding finding) {}
 
@@ -89,15 +75,10 @@ public final class StepReplay {
         }
         List<String> messageParts = new ArrayList<>();
         messageParts.add(outcome.judgedCalls() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
-        // The caveats say how the program differs from the counterexample.
         messageParts.addAll(script.caveats);
         return new Result(ReplayEnd.COMPLETED, String.join("; ", messageParts), /* finding= */ null);
     }
 
-    /**
-     * Runs a program. If it does not fail, runs it again on a crowded swap device, provided that the kernel has loop
-     * devices. Returns the second outcome only if it is a failure.
-     */
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
         Outcome outcome = checksLeaks ? runner.runWithLeakCheck(program) : runner.run(program);
         if (outcome.failure() == null && kernel.has(Feature.LOOP)) {
@@ -110,11 +91,8 @@ public final class StepReplay {
     }
 
     /**
-     * Returns the given program, preceded by calls that fill half of a tiny swap device. The kernel frees swap slots
-     * promptly only when the device is that full. Otherwise the swap cache and the slot cache hold on to them.
-     *
-     * <p>The filler pages lie just after the program's own pages. A call is dropped if pagetwin cannot predict what it
-     * does in the new program.
+     * Fills half of a tiny swap device first. Only then does the kernel free swap slots promptly; otherwise the swap
+     * cache and the slot cache hold on to them. Calls that become unpredictable are dropped.
      */
     private static Program onCrowdedSwapDevice(Program program) {
         int pages = program.setup().get(Arg.PAGES);

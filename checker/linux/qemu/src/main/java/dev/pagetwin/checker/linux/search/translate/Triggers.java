@@ -27,30 +27,17 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Makes a real kernel do something that no system call requests directly, such as reclaim or the allocation of a large
- * folio. The {@link Action} to provoke is a group of steps from a counterexample. The calls that provoke it are
- * appended to the {@link Script}, the program that is being built.
- *
- * <p>The kernel is free not to react to these calls. So {@link Script#expect} often records what the page tables must
- * show after them. For example, a collapse becomes {@code MADV_COLLAPSE}, and a PMD mapping is expected afterwards.
- *
- * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. The script scales them
- * to real ones.
+ * Provokes what no system call requests directly, such as reclaim. The kernel is free not to react, so
+ * {@link Script#expect} often records what the page tables must show. Pages and orders are the model's.
  */
 record Triggers(Script script, Capabilities kernel, Action action) {
-    /** The reason that is given for an action which cannot be provoked. */
     static final String NO_CALL = "no system call starts it";
 
-    /**
-     * Appends the calls that provoke the action.
-     *
-     * @throws Untranslatable if no system call starts it
-     */
+    /** @throws Untranslatable if no system call starts it */
     void provoke() throws Untranslatable {
         Op op = action.firstStep();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
-            // No call forces these steps. The kernel may take them by itself, and the report says that they are not
-            // guaranteed.
+            // No call forces these steps, but the kernel may take them by itself.
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
             return;
         }
@@ -64,7 +51,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
     }
 
-    /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
     private boolean tryProvokeFolioStep(Op op) throws Untranslatable {
         switch (op) {
             case Fault step -> {
@@ -99,7 +85,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return true;
     }
 
-    /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
     private boolean tryProvokeSwapStep(Op op) throws Untranslatable {
         switch (op) {
             case Reclaim.AddToSwap step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
@@ -122,7 +107,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return true;
     }
 
-    /** Enables THP of this order, stores to the whole folio, and disables THP again. */
     private void provokeLargeFault(MmId mm, Va va, int order) throws Untranslatable {
         if (!mappings().isWritable(mm, va)) {
             throw action.cannotBeCaused("only a write allocates a large folio");
@@ -150,7 +134,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (split == null) {
             provokeMigration(folio);
         } else if (split.uneven()) {
-            // The executor is the program in the virtual machine that makes the script's calls.
             throw action.cannotBeCaused("the executor has no non-uniform split");
         } else {
             int orderOfPieces = split.into();
@@ -160,10 +143,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
     }
 
-    /**
-     * Moves a folio to other page frames, by a soft offline or by a migration to NUMA node 1. That takes two calls. The
-     * page tables are recorded after each, so the first call shows the old page frames, and the second the new ones.
-     */
+    /** Takes two calls, so that the page tables recorded after them show the old frames and the new. */
     private void provokeMigration(Range folio) throws Untranslatable {
         CallType move;
         if (action.findStep(SoftOffline.class) != null) {
@@ -174,7 +154,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.callOn(CallType.MIGRATE, folio));
             move = CallType.MIGRATE;
         }
-        // Only MIGRATE uses the node.
         script.add(script.callOn(move, folio).with(Arg.NODE, 1));
         script.expect(action, StepEffect.Kind.MIGRATED);
         if (action.findStep(Pmd.Split.class) != null) {
@@ -182,7 +161,6 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
     }
 
-    /** Provokes the reclaim of the folio that these ranges map. */
     private void provokeReclaim(List<Range> ranges) throws Untranslatable {
         pageOut(ranges);
         expectReclaimed(ranges);
@@ -192,9 +170,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     }
 
     /**
-     * Calls {@code MADV_PAGEOUT} on each range. That call skips a folio with several mappings, cannot reach an unmapped
-     * folio, and leaves a folio in the swap cache if the I/O is asynchronous. So the whole cgroup is reclaimed too in
-     * the first two cases, and in the third if the action drops the folio.
+     * {@code MADV_PAGEOUT} skips a folio with several mappings, cannot reach an unmapped one, and leaves a folio in the
+     * swap cache if the I/O is asynchronous. Then the whole cgroup may have to be reclaimed too.
      */
     private void pageOut(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
@@ -208,12 +185,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     }
 
     /**
-     * Expects each range to be reclaimed, unless the model's reclaim has finished and left it mapped. A counterexample
-     * may also end in the middle of a reclaim. The real kernel cannot stop there, so it must then reclaim every range.
+     * A counterexample may end in the middle of a reclaim. The real kernel cannot, and must then reclaim every range.
      */
     private void expectReclaimed(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
-            // INSPECT only looks at the range. It is the call after which the page tables are checked.
             script.add(script.callOn(CallType.INSPECT, range));
             boolean modelKeepsPages =
                     action.isFinished() && mappings().isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));

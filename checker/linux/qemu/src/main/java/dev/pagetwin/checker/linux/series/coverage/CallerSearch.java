@@ -17,34 +17,17 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Searches for a way in which the guest, the virtual machine of the tests, can run some kernel code. {@link
- * Reachability} makes a new instance for each search.
- *
- * <p>The search goes from the code to its callers, then to their callers, and so on. It finds callers in two places:
- *
- * <ul>
- *   <li>Direct calls are read from the binary.
- *   <li>The binary does not show who calls a function through a pointer, or a function without instructions. For these,
- *       the search follows the function's name through the source.
- * </ul>
- *
- * <p>For example, the binary shows that {@code foo()} is called by {@code bar()}, whose address is taken. In the
- * source, the table {@code bar_ops} names {@code bar}, and {@code baz()} names {@code bar_ops}. So the search goes on
- * with the callers of {@code baz()} in the binary.
- *
- * <p>The search ends with true as soon as it finds a way to the code, and also when in doubt. As it goes, it notes the
- * functions and interfaces at which it could not go on. If it ends with false, {@link #reasonFromDeadEnds} names them
- * for the report.
+ * One search for a way in which the guest can run some kernel code, from caller to caller. The binary shows direct
+ * calls. For calls through a pointer, and functions without instructions, the search follows the name through the
+ * source. In doubt, the code counts as reachable.
  */
 final class CallerSearch {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
     private static final int MAX_FILES = 12;
 
-    /** What the search for the uses of a name has shown. */
     private enum Verdict {
         /** The guest may reach a use, or there are too many uses to tell. */
         REACHABLE,
-        /** The uses do not lead to a way in, or the search has followed them before. */
         DEAD_END,
         /** The source shows no use. A macro may still build the name with {@code ##}. */
         NOT_FOUND;
@@ -53,7 +36,7 @@ final class CallerSearch {
             return this == REACHABLE;
         }
 
-        /** For a name that may well have a use which the source does not show, so that finding none proves nothing. */
+        /** For a name that may have a use which the source does not show, so that finding none proves nothing. */
         boolean isReachableOrNotFound() {
             return this != DEAD_END;
         }
@@ -65,22 +48,17 @@ final class CallerSearch {
 
     private final CompiledCode compiledCode;
 
-    /** The instructions that have run, numbered as in the {@link LineTable}. */
+    /** Numbered as in the {@link LineTable}. */
     private final BitSet executed;
 
-    /** Tells whether a knob, such as a sysfs file, counts as used: the run sets it, or it is new and writable. */
     private final Predicate<KnobDeclaration> isKnobUsed;
 
-    /** The functions of the binary that the search has visited. */
     private final Set<KernelCallGraph.Node> seenFunctions = new HashSet<>();
-    /** The names that the search has followed through the source, each as {@code PATH:NAME}. */
+    /** Each as {@code PATH:NAME}. */
     private final Set<String> seenNames = new HashSet<>();
-    /** The dead ends at functions that nothing refers to. */
+
     private final List<String> uncalledFunctions = new ArrayList<>();
-    /**
-     * The system calls and the files (in sysfs or the like) that lead to the code. The search ends at the first that
-     * the guest uses. So after a search without success, this lists only unused ones.
-     */
+    /** The system calls and files that lead to the code. After a search without success, all are unused. */
     private final List<String> interfacesMet = new ArrayList<>();
 
     CallerSearch(
@@ -96,10 +74,6 @@ final class CallerSearch {
         this.isKnobUsed = isKnobUsed;
     }
 
-    /**
-     * Whether the guest may run a function. If the function has no instructions, the source is searched for uses of
-     * its name instead.
-     */
     boolean canRunFunction(SourceFunction function) {
         Set<Integer> code = table.instructions(function);
         if (!code.isEmpty()) {
@@ -110,10 +84,6 @@ final class CallerSearch {
         return verdict.isReachable();
     }
 
-    /**
-     * Whether the guest may run one of these instructions. Collects their functions, the callers of those functions,
-     * and so on. Then checks whether any of them ran, or is an entry point that the guest can use.
-     */
     boolean canRunInstructions(Set<Integer> instructions) {
         if (instructions.stream().anyMatch(executed::get)) {
             return true;
@@ -149,17 +119,12 @@ final class CallerSearch {
         }
     }
 
-    /**
-     * Whether the guest may enter a function other than by a direct call: as a system call, or through a pointer.
-     */
     private boolean isUsableEntryPoint(KernelCallGraph.Node node) {
         if (!node.systemCalls.isEmpty()) {
             // The function of a system call has a name such as __arm64_sys_madvise.
             interfacesMet.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
-            // The executor is the program in the guest that makes the system calls of the tests.
             return node.systemCalls.stream().anyMatch(ExecutorSource::makesSystemCall);
         }
-        // The source files from which the function's instructions come.
         Set<String> paths = table.paths(node.first, node.end);
         // Code without line information counts as reachable. So does assembly code, because an exception may enter it,
         // or the preceding assembly code may fall through into it.
@@ -176,10 +141,6 @@ final class CallerSearch {
         return canBeCalledThroughPointer(node, paths);
     }
 
-    /**
-     * Whether the guest may call a function whose address is taken. It may if it can reach a place that names the
-     * function. If the function's definition is not found in {@code paths}, the function counts as reachable.
-     */
     private boolean canBeCalledThroughPointer(KernelCallGraph.Node node, Set<String> paths) {
         SourceFunction definition = paths.stream()
                 .filter(tree.compiledPaths()::contains)
@@ -196,11 +157,6 @@ final class CallerSearch {
         return verdict.isReachableOrNotFound();
     }
 
-    /**
-     * Looks in the source for the uses of a function, a table or a macro, and asks whether the guest may reach one.
-     *
-     * @param isStatic whether the name is static, so that only {@code definingFile} can use it
-     */
     private Verdict followName(String name, SourceFile definingFile, boolean isStatic) {
         boolean isNewName = seenNames.add(definingFile.path() + ":" + name);
         if (!isNewName) {
@@ -239,10 +195,6 @@ final class CallerSearch {
         return isKnobUsed.test(file) || ExecutorSource.mayOpenFile(file.name());
     }
 
-    /**
-     * Whether the guest may reach a unit of the source: a statement, a declaration or a definition. A unit in a
-     * function is reachable if the function is. For any other unit, such as a table, the search follows its name.
-     */
     private boolean canRunUnit(SourceFile file, Unit unit) {
         Optional<SourceFunction> function = file.functionAt(unit.first());
         if (function.isPresent()) {
@@ -256,7 +208,6 @@ final class CallerSearch {
         return followName(unit.name(), file, isStatic).isReachableOrNotFound();
     }
 
-    /** Returns the reason to report after a search that found no way to the code. Empty if it noted no dead end. */
     Optional<Reason> reasonFromDeadEnds() {
         if (!interfacesMet.isEmpty()) {
             return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, interfacesMet));

@@ -11,22 +11,14 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/**
- * Finds the branch instructions of the conditions that a patch series has changed. The caller passes each changed line
- * to {@link #add}, and then asks for the {@link #branches}.
- *
- * <p>The source is read as {@link Unit}s, such as statements. A unit is a condition if it is the head of a branch or
- * loop ({@code CONTROL}), or if it contains {@code ?}, {@code &&} or {@code ||}.
- */
+/** Finds the branch instructions of the conditions that a series has changed. */
 final class ChangedConditions {
     private static final Set<String> OPERATORS = Set.of("?", "&&", "||");
     private static final Pattern ASSERTION = Pattern.compile("\\w*(BUG|WARN)(_\\w+)?");
 
     private final PatchedTree tree;
     private final LineTable table;
-    /** All source lines of the changed conditions. */
     private final Set<SourceLine> conditionLines = new HashSet<>();
-    /** The instructions that the line table lists for those lines. They tell which functions to look in. */
     private final BitSet conditionInstructions = new BitSet();
 
     ChangedConditions(PatchedTree tree, LineTable table) {
@@ -34,7 +26,6 @@ final class ChangedConditions {
         this.table = table;
     }
 
-    /** Records the conditions on a changed line, if it has any. */
     void add(String path, int line) {
         SourceFile file = tree.patchedFile(path);
         for (int index : file.unitIndexesOnLines(line, line).toArray()) {
@@ -49,10 +40,7 @@ final class ChangedConditions {
     }
 
     /**
-     * Returns the branch instructions of the changed conditions, including those of functions that are inlined into a
-     * condition. The branch of an assertion is left out, since a correct kernel always takes it the same way.
-     *
-     * @param sourceLookup looks up the source lines of instructions
+     * Includes functions inlined into a condition, but no assertions: a correct kernel always takes those the same way.
      */
     BitSet branches(SourceLookup sourceLookup) {
         BitSet branches = new BitSet();
@@ -70,7 +58,6 @@ final class ChangedConditions {
         return branches;
     }
 
-    /** Whether a line has an assertion such as {@code VM_BUG_ON} or {@code WARN_ON_ONCE}. */
     private boolean hasAssertion(SourceLine place) {
         String path = place.path();
         int line = place.number();

@@ -7,22 +7,19 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A line of kernel code that a patch series changes, and whether it ran in the tests.
+ * A line that a series changes, and whether it ran. The patched kernel cannot run a deleted line, so a line next to it
+ * is recorded until {@link DeletedLines} measures it on the base.
  *
- * <p>The patched kernel cannot run a line that the series deletes. So at first a remaining line next to the deletion
- * is recorded instead. Later, {@link DeletedLines} measures the deleted lines themselves on the unpatched kernel.
- *
- * @param function the name of the function that contains the line; empty outside functions
- * @param reason why the line is not built or is exempt; otherwise {@link Reason#NONE}
- * @param deleted whether the series deletes the line. Its number is then the one in the unpatched file.
+ * @param function empty outside functions
+ * @param deleted if so, the number is the one in the unpatched file
  */
 public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
-    /** Whether a line ran. The constants are ordered from worst to best. */
+    /** Ordered from worst to best. */
     public enum Status {
         NEVER_RAN,
         /** Left out by the config or the compiler. It counts as a line that did not run. */
         NOT_BUILT,
-        /** The compiler has merged the line into nearby code, which ran. The line may have run, and is not counted. */
+        /** Merged by the compiler into nearby code that ran. The line may have run, and is not counted. */
         FOLDED,
         /** No test can run the line in this virtual machine, so it is not counted. */
         EXEMPT,
@@ -41,12 +38,10 @@ public record ChangedLine(String path, int number, String function, Status statu
         return status == Status.RAN;
     }
 
-    /** Returns a copy that did not run for a reason. The reason gives the status, such as {@code NOT_BUILT}. */
     ChangedLine notRun(Reason why) {
         return new ChangedLine(path, number, function, why.status(), why, deleted);
     }
 
-    /** Returns a copy with the status {@code NEVER_RAN}: the line is built and could have run. */
     ChangedLine neverRan() {
         return notRun(Reason.NONE);
     }
@@ -55,12 +50,10 @@ public record ChangedLine(String path, int number, String function, Status statu
         return new ChangedLine(path, number, function, status, reason, /* deleted= */ true);
     }
 
-    /** The path as a report shows it, with the prefix "deleted" for a deleted line. */
     String fileLabel() {
         return (deleted ? "deleted " : "") + path;
     }
 
-    /** Whether the line counts towards the percentage of coverage. */
     public boolean isExpectedToRun() {
         return status != Status.FOLDED && status != Status.EXEMPT;
     }

@@ -11,17 +11,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A condition in the source, such as the head of an {@code if} or a loop, that kept changed lines from running.
+ * A condition in the source that kept changed lines from running.
  *
  * @param text its source, on one line
  * @param names the variables, fields and functions that it tests, directly or through local variables
  */
 public record Condition(String path, int line, String text, Set<String> names) {
-    /**
-     * Describes a unit as a condition. If it tests a variable that the function has assigned earlier, the names
-     * in that assignment count as tested too. For example, after {@code on = enabled;} the test {@code if (on)} also
-     * tests {@code enabled}.
-     */
+    /** Follows earlier assignments: after {@code on = enabled;} the test {@code if (on)} also tests {@code enabled}. */
     static Condition of(PatchedTree tree, SourceFunction function, Unit control) {
         Set<String> names = new HashSet<>(control.names());
         for (Unit unit : function.body()) {
@@ -34,7 +30,6 @@ public record Condition(String path, int line, String text, Set<String> names) {
         return new Condition(function.path(), control.first(), textOf(tree, function.path(), control), names);
     }
 
-    /** Returns the source text of a condition, joined into one line, without comments and outer braces. */
     private static String textOf(PatchedTree tree, String path, Unit control) {
         String joinedLines = Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
                 .lines()

@@ -13,18 +13,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells which parts of a kernel source file the preprocessor left out. An <em>arm</em> is the text between two
- * directives of an {@code #if} ... {@code #elif} ... {@code #else} ... {@code #endif}.
- *
- * <p>An arm was certainly built if the kernel's line table has instructions for it. Otherwise its condition is
- * evaluated against the enabled config options, which may give {@link Truth#UNKNOWN}.
+ * Tells which arms of a file's {@code #if}s the preprocessor left out. An arm with instructions was built. Otherwise
+ * its condition is evaluated against the config, which may give {@link Truth#UNKNOWN}.
  */
 record Conditionals(List<Arm> arms) {
 
     /**
-     * One arm, from the line of its own directive to the line of the next directive.
-     *
-     * @param whyLeftOut the reason to report; it applies only if {@code isBuilt} is {@code NO}
+     * From the line of its own directive to that of the next. {@code whyLeftOut} applies only if {@code isBuilt} is
+     * {@code NO}.
      */
     record Arm(int first, int last, Truth isBuilt, Reason whyLeftOut) {
         boolean contains(int line) {
@@ -41,10 +37,8 @@ record Conditionals(List<Arm> arms) {
         return new Conditionals(arms);
     }
 
-    /** Returns the arms between an {@code #if} and its {@code #endif}. */
     private static List<Arm> arms(IfSection section, BitSet linesWithCode, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
-        // Whether an earlier arm of this section was built.
         Truth earlierArmBuilt = Truth.NO;
         List<Formula> negatedEarlierConditions = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
@@ -69,36 +63,25 @@ record Conditionals(List<Arm> arms) {
         return arms;
     }
 
-    /**
-     * Returns the reason to report if an arm is left out. If more config options would build it, the reason names them.
-     *
-     * @param requirement what must hold for the arm to be built
-     * @param isEarlierArmBuilt whether an earlier arm is built in its place
-     */
     private static Reason whyLeftOut(Formula requirement, Set<String> options, boolean isEarlierArmBuilt) {
         Optional<Set<String>> missingOptions = requirement.missingOptions(options::contains);
         if (missingOptions.isPresent() && !missingOptions.get().isEmpty()) {
             return Reason.of(Reason.Kind.OPTION, missingOptions.get());
         }
-        // An empty optional means that enabling more options cannot build the arm. An example is the #else of an #ifdef
-        // whose option is enabled.
+        // An example is the #else of an #ifdef whose option is enabled.
         boolean moreOptionsCannotHelp = missingOptions.isEmpty();
         boolean isInactiveElse = isEarlierArmBuilt || moreOptionsCannotHelp;
         return Reason.of(isInactiveElse ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 
     /**
-     * Whether a line is in an arm that was left out. The directive that ends an arm counts as part of it, because
-     * callers also ask about code that a patch has deleted just before the line.
+     * The directive that ends an arm counts as part of it, because callers also ask about code deleted just before the
+     * line.
      */
     boolean isLeftOut(int line) {
         return outermostExcludingArm(line).isPresent();
     }
 
-    /**
-     * Explains why a line was left out. The result is a {@link Probe}, a set of instructions, which here is empty and
-     * only carries the reason. If nested arms are left out, the outermost arm gives the reason.
-     */
     Probe probeOfLeftOutLine(int line) {
         return outermostExcludingArm(line)
                 .map(arm -> Probe.withoutInstructions(arm.whyLeftOut))
@@ -111,10 +94,6 @@ record Conditionals(List<Arm> arms) {
                 .min(Comparator.comparingInt(Arm::first));
     }
 
-    /**
-     * Whether {@code line} is certainly compiled, given that {@code compiledLine} is. That holds if each arm around
-     * {@code line} is known to be built, or contains {@code compiledLine} too.
-     */
     boolean isCompiledWhenever(int line, int compiledLine) {
         return arms.stream()
                 .filter(arm -> arm.contains(line))

@@ -10,23 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * Tells the user which code of a patch series did not run, and which command-line options may make it run. For example:
- *
- * <pre>
- * never ran: mm/a.c:3-5 in f()
- *   last condition that ran: mm/a.c:2: if (enabled)
- *   depends on: a.enabled
- * To test what it guards: --append a.enabled=VALUE
- * </pre>
- *
- * <p>The first three lines describe a {@link Gap}: changed lines of one function that never ran for the same cause.
- * {@code a.enabled} is a {@link Knob}: a run-time setting that the series adds, such as a module parameter or a sysctl.
- */
+/** Tells the user which code of a series did not run, and which options may make it run. */
 public final class CoverageAdvice {
     private CoverageAdvice() {}
 
-    /** Says what did not run, and how to run it. */
     public static String explain(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         report.gaps().forEach(gap -> lines.addAll(describe(gap)));
@@ -38,7 +25,6 @@ public final class CoverageAdvice {
         return String.join("\n", lines);
     }
 
-    /** Returns the lines of output for one gap. */
     private static List<String> describe(Gap gap) {
         List<String> lines = new ArrayList<>(wrap("never ran: ", gap.place()));
         Condition condition = gap.condition();
@@ -52,7 +38,6 @@ public final class CoverageAdvice {
         return lines;
     }
 
-    /** Returns lines of advice: the command-line options that may build or run the uncovered code. */
     public static List<String> advice(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         Set<Knob> knobs = knobsWorthSetting(report);
@@ -70,10 +55,7 @@ public final class CoverageAdvice {
         return lines;
     }
 
-    /**
-     * Returns the knobs to suggest to the user. These are the unset knobs that keep lines from running. If a whole
-     * function never ran, the writable knobs in the last condition before it are added, even if the run has set them.
-     */
+    /** For a function that never ran, this includes the writable knobs in the last condition before it, even if set. */
     private static Set<Knob> knobsWorthSetting(CoverageReport report) {
         Set<Knob> knobs = new LinkedHashSet<>(report.guardingKnobs());
         for (Gap gap : report.gaps()) {
@@ -84,17 +66,13 @@ public final class CoverageAdvice {
         return knobs;
     }
 
-    /**
-     * Whether another config might build a line. That includes a line that the compiler has optimised away, since the
-     * cause may be a false {@code IS_ENABLED()}.
-     */
+    /** Includes a line that was optimised away, since the cause may be a false {@code IS_ENABLED()}. */
     private static boolean mayNeedConfig(ChangedLine line) {
-        // Such a line was deleted by the series, and there is no working unpatched kernel ("base") to run it on.
+        // A deleted line, with no working base to run it on.
         boolean lacksUnpatchedKernel = line.reason().kind() == Reason.Kind.NO_BASE;
         return line.status() == Status.NOT_BUILT && !lacksUnpatchedKernel;
     }
 
-    /** The config lines that would build more of the series, separated by commas. */
     private static String missingOptions(CoverageReport report) {
         return report.lines().stream()
                 .map(ChangedLine::reason)
@@ -105,7 +83,6 @@ public final class CoverageAdvice {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Returns a text after a prefix, wrapped into lines for the terminal. */
     private static List<String> wrap(String prefix, String text) {
         return Wrap.words(prefix, Output.oneLine(text));
     }

@@ -9,29 +9,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether the tests have run enough of a patch series for a pass. If not, {@link CoverageAdvice} tells how to
- * run the rest.
- *
- * <p>Coverage falls short if any of these holds:
- *
- * <ul>
- *   <li>no changed code is both built and able to run;
- *   <li>lines never ran because the run did not set a new {@link Knob} (a run-time setting, such as a sysctl);
- *   <li>a changed function never ran at all, unless {@link #isOnlyCalledFromChangedBranch} excuses it;
- *   <li>each changed line is folded or exempt (see {@link Status}), so none is known to have run;
- *   <li>fewer than {@code failUnder} percent of the changed lines ran, not counting folded and exempt lines.
- * </ul>
- *
- * <p>A {@link Gap} is a group of changed lines in one function that are built, but never ran.
+ * Decides whether the tests have run enough of a series for a pass.
  *
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
 public record CoverageGate(int failUnder) {
 
-    /**
-     * Whether the coverage is too low, and running more tests could improve it. Lines that depend on an unset knob are
-     * ignored, because no test can reach them.
-     */
+    /** Ignores the lines behind an unset knob, because no test can reach them. */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> behindKnobs = Set.copyOf(report.linesBehindKnobs());
         List<HunkCoverage> remainingHunks =
@@ -41,7 +25,7 @@ public record CoverageGate(int failUnder) {
         return fallsShort && !remaining.gaps().isEmpty();
     }
 
-    /** Why the coverage is too low for a pass, or null if it is enough. */
+    /** Null if the coverage is enough. */
     public @Nullable String whyTooLow(CoverageReport report) {
         if (failUnder == 0 || report.lines().isEmpty()) {
             return null;
@@ -71,12 +55,10 @@ public record CoverageGate(int failUnder) {
         return reachesPercentage ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
     }
 
-    /** Returns the reason for a report in which no changed line has an instruction that could run. */
     private static String whyNothingCanRun(CoverageReport report) {
         if (report.hasLineOptimisedAway()) {
             return "cannot tell whether the changed lines ran: the compiler removed or merged them";
         }
-        // The base is the kernel without the series. Only that kernel can run the lines that the series deletes.
         if (report.lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.NO_BASE)) {
             return "no working base to run the deleted lines on";
         }
@@ -85,10 +67,6 @@ public record CoverageGate(int failUnder) {
                 : "none of the changed code can run in this kernel";
     }
 
-    /**
-     * Returns the changed functions that were never entered, except those that {@link #isOnlyCalledFromChangedBranch}
-     * excuses.
-     */
     private static List<String> functionsThatNeverRan(CoverageReport report) {
         return report.gaps().stream()
                 .filter(gap -> gap.wholeFunction() && !isOnlyCalledFromChangedBranch(gap, report))
@@ -98,17 +76,14 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * Whether a function never ran only because its call is under a condition that the series adds or changes. The
-     * function is then treated like the body of a new branch: it lowers the percentage, but is no failure by itself.
-     * Returns false if the condition tests a new, writable knob.
+     * A function that is called only under a changed condition is treated like the body of a new branch: it lowers the
+     * percentage, but is no failure by itself.
      */
     private static boolean isOnlyCalledFromChangedBranch(Gap gap, CoverageReport report) {
-        // The last condition that ran on the way to the function, or null if none was found.
         Condition condition = gap.condition();
         if (condition == null || !report.knobsTestedBefore(gap).isEmpty()) {
             return false;
         }
-        // The condition is new or changed if its line is among the lines that the series adds.
         SourceLine place = new SourceLine(condition.path(), condition.line());
         return report.lines().stream()
                 .anyMatch(line -> !line.deleted() && line.sourceLine().equals(place));

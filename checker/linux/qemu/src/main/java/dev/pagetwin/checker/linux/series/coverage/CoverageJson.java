@@ -8,12 +8,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link CoverageReport}, which tells how much of a patch series ran, as {@code --json} prints it. The components of
- * these records are the keys of the output.
- *
- * @param lines the number of changed lines that are expected to run
- * @param gaps the groups of changed lines that never ran, each in one function and with one cause
- * @param knobs the run-time settings that the series adds, such as sysctls
+ * A {@link CoverageReport} as {@code --json} prints it. The components are the keys, and {@code lines} counts those
+ * expected to run.
  */
 record CoverageJson(
         int lines,
@@ -32,7 +28,7 @@ record CoverageJson(
                 report.hunks().stream().map(HunkJson::of).toList());
     }
 
-    /** A changed function. {@code line} is its first changed line, and {@code lines} counts those expected to run. */
+    /** {@code line} is its first changed line, and {@code lines} counts those expected to run. */
     record FunctionJson(String path, int line, String name, long lines, long linesRan) {
         static FunctionJson of(List<ChangedLine> lines) {
             ChangedLine first = lines.get(0);
@@ -45,16 +41,6 @@ record CoverageJson(
         }
     }
 
-    /**
-     * A group of changed lines that never ran.
-     *
-     * @param line the first of the lines
-     * @param deleted whether the series deletes the lines
-     * @param wholeFunction whether the function was never entered
-     * @param lines the number of lines
-     * @param lastCondition the last condition that ran on the way to the lines, if one was found
-     * @param knobs the settings that the lines depend on, and that the run did not set
-     */
     record GapJson(
             String path,
             int line,
@@ -89,11 +75,7 @@ record CoverageJson(
     }
 
     /**
-     * One hunk of the series.
-     *
-     * @param text its coverage in words, such as {@code 2 of 3 lines ran}
-     * @param lines the status of each line, by line number. A deleted line has its number in the unpatched file, with a
-     *     minus sign.
+     * {@code lines} has each line's status by its number. A deleted line has its number in the unpatched file, negated.
      */
     record HunkJson(String path, int line, int added, int deleted, String text, Map<String, String> lines) {
         static HunkJson of(HunkCoverage hunk) {

@@ -18,21 +18,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Tells which changed lines of a patch series ran in the tests, hunk by hunk. It also formats that result as text, lcov
- * and JSON. {@link PatchCoverage} makes the report, and {@link CoverageGate} decides whether it is enough for a pass.
- *
- * @param gaps the lines that never ran, in groups with the same cause. The most useful come first; see {@link
- *     GapFinder}.
- * @param knobs the run-time settings that the series adds, such as sysctls
- */
+/** Which changed lines of a series ran in the tests, hunk by hunk. The most useful {@code gaps} come first. */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
     public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
 
-    /** Up to this many functions, {@link #whereChangedCodeRan} lists line numbers as well as names. */
     private static final int MAX_FUNCTIONS_WITH_LINES = 3;
 
-    /** Returns a copy with other hunks and with further gaps. Each gap keeps only the lines that the new hunks have. */
+    /** Each gap keeps only the lines that the new hunks have. */
     CoverageReport withHunks(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
         Set<ChangedLine> keptLines = new HashSet<>();
         newHunks.forEach(hunk -> keptLines.addAll(hunk.lines()));
@@ -55,25 +47,19 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
     }
 
-    /** Returns the number of changed lines that are expected to run, on which the percentage is based. */
     public int linesExpectedToRun() {
         return (int) lines().stream().filter(ChangedLine::isExpectedToRun).count();
     }
 
-    /**
-     * Whether some changed line was compiled, but is reported as optimised away. The line may still have changed the
-     * kernel's behaviour.
-     */
+    /** A line that was optimised away may still have changed the kernel's behaviour. */
     public boolean hasLineOptimisedAway() {
         return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
     }
 
-    /** Whether there are changed lines, but each is either not built, or exempt because no test can reach it. */
     public boolean hasNoRunnableLine() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
 
-    /** Returns the lines that never ran because the run did not set one of the {@link #knobs}. */
     List<ChangedLine> linesBehindKnobs() {
         return gaps.stream()
                 .filter(Gap::isBehindKnob)
@@ -81,15 +67,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 .toList();
     }
 
-    /** Returns the knobs that the run did not set, and on which some gap depends. */
     List<Knob> guardingKnobs() {
         return gaps.stream().flatMap(gap -> gap.knobs().stream()).distinct().toList();
     }
 
-    /**
-     * Returns the writable knobs in the last condition that ran on the way to a gap. Setting such a knob differently
-     * may make the gap's lines run.
-     */
     List<Knob> knobsTestedBefore(Gap gap) {
         Condition condition = gap.condition();
         return knobs.stream()
@@ -97,7 +78,6 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 .toList();
     }
 
-    /** The count in words, such as {@code 14 of 16 changed lines ran}. */
     public String linesRan() {
         if (linesExpectedToRun() == 0) {
             return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
@@ -132,8 +112,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Collection<List<ChangedLine>> linesByReason =
                 group(line -> line.status() == status, line -> line.reason().text());
         for (List<ChangedLine> lines : linesByReason) {
-            // FOLDED means that the compiler has merged the line into nearby code. Such a line has no reason attached,
-            // so the name of the status is shown instead.
+            // A folded line has no reason attached, so the name of the status is shown.
             String reason = status == Status.FOLDED
                     ? status.text()
                     : lines.get(0).reason().text();
@@ -153,8 +132,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /**
-     * Says where changed code ran, such as {@code mm/a.c:3-5 in f()}, or only {@code f(), g(), ...} if there are many
-     * functions. Empty if none ran.
+     * A text such as {@code mm/a.c:3-5 in f()}, or only {@code f(), g(), ...} for many functions. Empty if none ran.
      */
     public String whereChangedCodeRan() {
         Collection<List<ChangedLine>> functions = linesByFunction(ChangedLine::ran);
@@ -175,12 +153,9 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return ChangedLine.location(lines) + (function.isEmpty() ? "" : " in " + function + "()");
     }
 
-    /**
-     * Returns the lines that are expected to run, as an lcov tracefile. Lines that were not built are listed as run 0
-     * times, so that tools which read the file show them as untested.
-     */
+    /** An lcov tracefile. Lines that were not built are listed as run 0 times, so that tools show them as untested. */
     public String lcov() {
-        // For each path, whether each line ran. A line that is listed twice must have run both times.
+        // A line that is listed twice must have run both times.
         Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
             for (ChangedLine line : hunk.lines()) {
@@ -202,14 +177,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return text.toString();
     }
 
-    /**
-     * The report for {@code --json}. The result is a {@code CoverageJson}, a record that is private to this package.
-     */
     public Record json() {
         return CoverageJson.of(this);
     }
 
-    /** Returns the lines that pass a filter, grouped by function. Lines outside functions are left out. */
     Collection<List<ChangedLine>> linesByFunction(Predicate<ChangedLine> filter) {
         return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
     }
@@ -218,7 +189,6 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return group(lines().stream().filter(filter).toList(), key);
     }
 
-    /** Splits lines into groups with equal keys, and keeps their order. */
     private static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
         return lines.stream()
                 .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))

@@ -9,20 +9,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the kernel code that uses a macro, variable, type or function. Such a definition may have no instructions of
- * its own. For coverage, it then counts as run if one of its uses has run.
- *
- * <p>A {@link Unit} is a piece of source, such as a statement or a definition. Its {@link Probe} is the set of
- * instructions that show that it has run.
- *
- * <p>The search is recursive. If the macro {@code A} is used only by the macro {@code B}, then the uses of {@code B}
- * count as uses of {@code A}.
+ * A definition without instructions counts as run if one of its uses has run. If the macro {@code A} is used only by
+ * the macro {@code B}, the uses of {@code B} count as uses of {@code A}.
  */
 final class DefinitionUses {
-    /** The most files that are searched for uses of a name. A missed use never makes a line count as run. */
+    /** A missed use never makes a line count as run. */
     private static final int MAX_FILES = 60;
 
-    /** The longest chain of definitions that is followed, as when one macro is used only by another. */
     private static final int MAX_NESTING = 4;
 
     /** The index of "(" in a macro with parameters, whose tokens begin with "#", "define", the name and "(". */
@@ -30,21 +23,15 @@ final class DefinitionUses {
 
     private final PatchedTree tree;
 
-    /** The cached results of {@link #probeOfUses}, by {@code PATH:NAME}. */
+    /** Keyed by {@code PATH:NAME}. */
     private final Map<String, Probe> usesByDefinition = new HashMap<>();
 
-    /** The number of calls of {@link #probeOfUses} that are in progress. */
     private int nestingDepth;
 
     DefinitionUses(PatchedTree tree) {
         this.tree = tree;
     }
 
-    /**
-     * Returns the union of the probes of all units that use a definition.
-     *
-     * @param probes gives the probe of each such unit. If the unit is itself a definition, it calls this method again.
-     */
     Probe probeOfUses(SourceFile file, Unit definition, Probes probes) {
         String name = definition.name();
         String key = file.path() + ":" + name;
@@ -60,8 +47,8 @@ final class DefinitionUses {
         nestingDepth++;
         List<Probe> found = findUses(file, definition, probes);
         nestingDepth--;
-        // An unused constant is ignored, but an unused macro with parameters is reported as optimised away. pr_fmt is
-        // an exception, because files define it for the printk macros and never name it again.
+        // An unused macro with parameters is reported as optimised away, except pr_fmt: files define it for the printk
+        // macros and never name it again.
         if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
             // This is a fallback: union() ignores it if any use has instructions.
             found.add(Probe.OPTIMISED_AWAY);
@@ -71,7 +58,6 @@ final class DefinitionUses {
         return probe;
     }
 
-    /** Returns a probe for each unit that uses a definition of the file {@code definingFile}. */
     private List<Probe> findUses(SourceFile definingFile, Unit definition, Probes probes) {
         String name = definition.name();
         List<String> words = definition.words();
@@ -101,10 +87,6 @@ final class DefinitionUses {
         return definition.words().contains("define") && definition.words().indexOf("(") == AFTER_MACRO_NAME;
     }
 
-    /**
-     * Whether a unit refers to a name. These do not count: the definition of the name, a struct field with the same
-     * name, and an {@code #ifndef} such as an include guard.
-     */
     private static boolean refersTo(Unit unit, String name) {
         int position = unit.words().indexOf(name);
         if (position < 0 || unit.name().equals(name)) {

@@ -5,17 +5,8 @@ import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.List;
 
-/**
- * Chooses the {@link Probe} for a place between two lines of the patched kernel, where a series has deleted code. A
- * probe is a set of instructions: the place counts as reached if one of them ran. The instructions come from the code
- * that remains around the place.
- *
- * <p>The file is read as a list of {@link Unit}s: statements, labels, braces, and the heads of branches and loops
- * ({@code CONTROL}). A unit's depth is the number of blocks around it, and a brace has the depth of the statements that
- * it encloses.
- */
+/** Chooses the {@link Probe} for a place where a series has deleted code, from the code around it. */
 record DeletionSiteProbes(Probes probes, CompiledCode code, SourceFile file) {
-    /** Returns the probe for code that was deleted just before a line. */
     Probe probeBefore(int line) {
         if (code.isLeftOut(file, line)) {
             return code.probeOfLeftOutLine(file, line);
@@ -41,11 +32,8 @@ record DeletionSiteProbes(Probes probes, CompiledCode code, SourceFile file) {
     }
 
     /**
-     * Returns the index at which the search for a neighbouring statement starts. Normally that is {@code next}, the
-     * first unit after the deletion.
-     *
-     * <p>But if {@code f();} is deleted from <code>if (a) { f(); }</code>, the branch is empty, and the compiler
-     * removes it with its condition. The search then starts at {@code if (a)}, to find a neighbour outside the branch.
+     * If a deletion leaves a branch empty, the compiler removes it with its condition. The search then starts at its
+     * head, to find a neighbour outside the branch.
      */
     private int startOfNeighbourSearch(int next) {
         List<Unit> units = file.units();

@@ -6,22 +6,14 @@ import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Exempts the lines of a patch series that no test can run, so that {@link PatchCoverage} does not count them as
- * untested. An exempt line is reported with the reason, such as that nothing in this kernel calls its function.
- *
- * @param hunks every hunk of the series, with the instructions of each changed line
- */
+/** Exempts the lines that no test can run, with the reason. */
 record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachability) {
-    /** Returns the line marked as exempt if no test can reach it, and otherwise unchanged. */
     ChangedLine exemptIfUnreachable(ChangedLine line) {
         Optional<Reason> reason = whyUnreachable(line);
         return reason.isPresent() ? line.notRun(reason.get()) : line;
     }
 
-    /** Returns why no test can reach a line. Empty if the line is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line) {
-        // The candidates are the lines that never ran, and the lines for which the compiler has left no instruction.
         boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
         if (!mayBeExempt) {
             return Optional.empty();

@@ -6,18 +6,10 @@ import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.List;
 
 /**
- * Chooses the {@link Probe} for a <em>folded</em> line of the kernel: a line that the compiler has merged into nearby
- * code, so that it has no instruction of its own. A probe is a set of instructions, and coverage asks whether one of
- * them ran.
- *
- * <p>For example, {@code if (err) return;} may become a single branch instruction, which belongs to the {@code if}.
- * That instruction is then the probe of the {@code return}. Such a probe shows only that the line may have run.
- *
- * <p>The file is read as a list of {@link Unit}s: statements, labels, braces, and the heads of branches and loops
- * ({@code CONTROL}). A unit's depth is the number of blocks around it.
+ * Chooses the {@link Probe} for a <em>folded</em> line, which has no instruction of its own: {@code if (err) return;}
+ * may become a single branch, which belongs to the {@code if}. Such a probe shows only that the line may have run.
  */
 record FoldedLineProbes(Probes probes, CompiledCode code, SourceFile file) {
-    /** Returns the nearby code that stands in for a line, or {@link Probe#OPTIMISED_AWAY} if there is no such code. */
     Probe probeOf(int line) {
         List<Unit> units = file.units();
         int index = file.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
@@ -32,10 +24,6 @@ record FoldedLineProbes(Probes probes, CompiledCode code, SourceFile file) {
         return mayBeFolded ? probeOfGuardingCondition(index, line) : Probe.OPTIMISED_AWAY;
     }
 
-    /**
-     * Walks back from a statement to the condition that guards it, and returns that condition's instructions. Gives up
-     * with {@link Probe#OPTIMISED_AWAY} if other code or a label lies between them.
-     */
     private Probe probeOfGuardingCondition(int statementIndex, int line) {
         List<Unit> units = file.units();
         int statementDepth = units.get(statementIndex).depth();
@@ -62,12 +50,8 @@ record FoldedLineProbes(Probes probes, CompiledCode code, SourceFile file) {
     }
 
     /**
-     * Whether the compiler has removed the condition at an index, as it does if the condition is constant. The line
-     * table may still list instructions for a removed condition. But each of them also belongs to a later line of the
-     * function, and so proves nothing about the condition.
-     *
-     * @param probe the instructions that the line table gives the condition
-     * @param line the line that the condition guards
+     * The line table may still list instructions for a condition that the compiler has removed. But each of them also
+     * belongs to a later line of the function, and so proves nothing.
      */
     private boolean isRemovedCondition(int index, Probe probe, int line) {
         int lineAfterCondition = file.units().get(index).last() + 1;

@@ -5,12 +5,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A group of changed lines in one function that are built but never ran, all for the same reason. {@link GapFinder}
- * makes the groups.
- *
- * @param wholeFunction whether the function was never entered
- * @param condition the last condition that ran on the way to the lines, if one was found
- * @param knobs the run-time settings that the series adds, that this run did not set, and on which the lines depend
+ * Changed lines of one function that are built but never ran, all for the same reason. {@code condition} is the last
+ * one that ran on the way to them, and {@code knobs} are the unset ones that they depend on.
  */
 public record Gap(
         List<ChangedLine> lines,
@@ -21,7 +17,6 @@ public record Gap(
         return lines.get(0).function();
     }
 
-    /** The lines and their function, such as {@code mm/a.c:3-5 in f()}. */
     public String place() {
         String location = ChangedLine.location(lines);
         if (function().isEmpty()) {
@@ -30,7 +25,6 @@ public record Gap(
         return location + (wholeFunction ? ", all of " : " in ") + function() + "()";
     }
 
-    /** The place, and the condition if there is one. */
     public String text() {
         return place() + (condition == null ? "" : "; the last condition that ran is " + condition);
     }

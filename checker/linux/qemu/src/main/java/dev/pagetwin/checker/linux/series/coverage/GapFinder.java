@@ -18,23 +18,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Groups the lines of a patch series that never ran into {@link Gap}s, for the coverage report. The lines of a gap are
- * in one function, and have the same <em>last condition</em>: the last {@code if} or the like that ran on the way to
- * them.
- *
- * <p>A {@link Knob} is a run-time setting that the series adds, such as a sysctl. Code often stays unreached because
- * the run did not set a new knob. The knob then <em>guards</em> that code, and the gap names the knob.
+ * Groups the lines that never ran into {@link Gap}s, by function and by the last condition that ran on the way to them.
  */
 final class GapFinder {
-    /** The order in the report: by {@link KnobRelation}, and then whole functions before parts of functions. */
     private static final Comparator<Gap> MOST_USEFUL_FIRST =
             Comparator.comparing(GapFinder::knobRelation).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
 
-    /** What the lines of one gap have in common. */
     private record GapKey(
             String path, String function, @Nullable Condition condition) {}
 
-    /** How a gap relates to the unset knobs, in the order of the report. */
     private enum KnobRelation {
         CONDITION_TESTS_KNOB,
         /** The lines are in the function that runs when the knob is set. */
@@ -56,7 +48,6 @@ final class GapFinder {
         this.unsetKnobs = unsetKnobs;
     }
 
-    /** Tells how an unset knob guards a gap, if one does. */
     private static KnobRelation knobRelation(Gap gap) {
         if (!gap.isBehindKnob()) {
             return KnobRelation.UNGUARDED;
@@ -65,13 +56,8 @@ final class GapFinder {
     }
 
     /**
-     * Whether a line seems to have run, but must count as not run because an unset knob guards it. Two kinds of line
-     * share their instructions with other code, and so can wrongly seem to have run:
-     *
-     * <ul>
-     *   <li>a later operand of a condition that ran, such as {@code f()} in {@code knob && f()};
-     *   <li>a {@link Status#FOLDED} line, which the compiler has merged into nearby code.
-     * </ul>
+     * A later operand, as in {@code knob && f()}, and a folded line share their instructions with other code. So they
+     * can seem to have run although an unset knob guards them.
      */
     boolean onlySeemsToHaveRun(ChangedLine line) {
         if (line.ran()) {
@@ -81,7 +67,6 @@ final class GapFinder {
                 && !guardingKnobs(line, lastCondition(line)).isEmpty();
     }
 
-    /** Groups the lines of these hunks that never ran, and returns the most useful gaps first. */
     List<Gap> gaps(List<HunkCoverage> hunks) {
         Map<GapKey, List<ChangedLine>> groups = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
@@ -101,7 +86,6 @@ final class GapFinder {
         return gaps;
     }
 
-    /** Whether the line's function has instructions, and none of them ran. */
     private boolean functionNeverRan(ChangedLine line) {
         SourceFunction function = functionOf(line).orElse(null);
         return function != null
@@ -109,10 +93,6 @@ final class GapFinder {
                 && !table.instructions(function).isEmpty();
     }
 
-    /**
-     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If no such
-     * condition was found, they are the knobs whose write handler contains the line.
-     */
     private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition lastCondition) {
         List<Knob> guards = new ArrayList<>();
         for (Knob knob : unsetKnobs) {
@@ -128,7 +108,6 @@ final class GapFinder {
         return knob.path().equals(line.path()) && knob.writeHandlers().contains(line.function());
     }
 
-    /** Returns the last condition that ran on the way to a line, or null if none is found. */
     private @Nullable Condition lastCondition(ChangedLine line) {
         Optional<Condition> condition = shortCircuitByKnob(line);
         if (condition.isEmpty()) {
@@ -137,10 +116,7 @@ final class GapFinder {
         return condition.orElse(null);
     }
 
-    /**
-     * Finds a condition such as {@code knob && f()}, where the knob is unset and {@code f()} is on this line.
-     * Short-circuit evaluation may then have skipped the line. Empty if the line is in no such condition.
-     */
+    /** Finds a condition such as {@code knob && f()}, where the knob is unset and {@code f()} is on this line. */
     private Optional<Condition> shortCircuitByKnob(ChangedLine line) {
         Set<String> knobVariables = new HashSet<>();
         unsetKnobs.forEach(knob -> knobVariables.addAll(knob.namesOfValue()));

@@ -10,13 +10,11 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Tells which changed lines of one hunk of a patch series ran in the tests.
+ * Which changed lines of one hunk ran. Until {@link DeletedLines} adds the deleted lines, a hunk that only deletes has
+ * a single line, for the code around the deletion.
  *
- * <p>Deleted lines can only run on the unpatched kernel, so {@link DeletedLines} measures and adds them later. Until
- * then, a hunk that only deletes has a single line, which represents the code around the deletion.
- *
- * @param lines the added lines, followed by the deleted lines; empty if the hunk changes no executable code
- * @param onlyDeletes whether the hunk only deletes code; also true for a hunk of Rust or of a device tree
+ * @param lines the added lines, then the deleted ones; empty if no executable code changes
+ * @param onlyDeletes also true for a hunk of Rust or of a device tree
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean onlyDeletes) {
     HunkCoverage mapLines(UnaryOperator<ChangedLine> change) {
@@ -31,7 +29,6 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                 onlyDeletes);
     }
 
-    /** Returns a copy with the deleted lines added. If the hunk only deletes, they replace its single line. */
     HunkCoverage withDeleted(List<ChangedLine> deleted) {
         if (deleted.isEmpty()) {
             return this;
@@ -41,10 +38,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         return new HunkCoverage(file, hunk, combined, onlyDeletes);
     }
 
-    /**
-     * Returns the patches that may have made the lines of this hunk that ran. Patches are numbered from 1. A line that
-     * the compiler has merged into nearby code ({@link Status#FOLDED}) may have run, so it is included.
-     */
+    /** Patches are numbered from 1. A folded line may have run, so it is included. */
     public Set<Integer> patchesThatRan(Series series) {
         List<ChangedLine> ran = lines.stream()
                 .filter(line -> line.ran() || line.status() == Status.FOLDED)
@@ -65,12 +59,10 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         return Math.max(1, hunk.newStart());
     }
 
-    /** The hunk's lines, such as {@code mm/memory.c:10-12}. */
     public String location() {
         return file.path() + ":" + line() + (hunk.newCount() > 1 ? "-" + hunk.newLast() : "");
     }
 
-    /** The coverage in words, such as {@code 2 of 3 lines ran}. */
     public String text() {
         if (lines.isEmpty()) {
             return "no executable code";
@@ -82,7 +74,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                     ? "surrounding code ran"
                     : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
         }
-        // No line ran. The statuses sort from worst to best.
+        // The statuses sort from worst to best.
         ChangedLine worst =
                 lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
         return switch (worst.status()) {

@@ -5,18 +5,11 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.List;
 
 /**
- * The lines of one hunk that count for coverage, each with the instructions that would show that it ran.
- *
- * @param onlyDeletes whether the hunk only deletes code. Its only line is then the remaining code next to the deletion.
- *     Also true for a hunk of Rust or of a device tree, which counts as one line too.
+ * The lines of one hunk that count for coverage. A hunk that {@code onlyDeletes} has one line, the code next to the
+ * deletion. That flag is also set for Rust and device trees.
  */
 record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lines, boolean onlyDeletes) {
-    /**
-     * A changed line that counts for coverage, and its {@link Probe}.
-     *
-     * @param folded whether the compiler made no instruction for the line. The probe is then nearby code, such as the
-     *     line's condition, and shows only that the line may have run.
-     */
+    /** The probe of a {@code folded} line is nearby code, and shows only that the line may have run. */
     record ProbedLine(int line, Probe probe, boolean folded) {
         ProbedLine reportedAt(int otherLine) {
             return new ProbedLine(otherLine, probe, folded);
@@ -39,7 +32,6 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
         return file.path();
     }
 
-    /** Whether the hunk is in C or assembly, and not in a build file. */
     boolean isInCOrAssembly() {
         return SourceFile.isSource(path());
     }
@@ -48,12 +40,10 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
         return isInCOrAssembly() && !onlyDeletes;
     }
 
-    /** The probe that runs if any line of the hunk does. */
     Probe probeOfAllLines() {
         return Probe.union(lines.stream().map(ProbedLine::probe));
     }
 
-    /** Returns the probe that a changed line has in these hunks. */
     static Probe probeOfLine(List<HunkProbes> hunks, ChangedLine line) {
         return Probe.union(hunks.stream()
                 .filter(hunk -> hunk.path().equals(line.path()))

@@ -5,13 +5,7 @@ import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.knob.KnobDeclaration;
 import java.util.List;
 
-/**
- * The places in one kernel source file that use the name of a function, a table or a macro.
- *
- * @param handledFiles the files of sysfs, procfs and the like that the source file declares with this name as a handler
- * @param otherUses the other statements, declarations and definitions that use the name, except those that an {@code
- *     #if} leaves out
- */
+/** The uses of a name in one source file: as the handler of files in sysfs or the like, and others. */
 record NameUses(List<KnobDeclaration> handledFiles, List<Unit> otherUses) {
     static NameUses find(String name, SourceFile file, CompiledCode compiledCode) {
         List<KnobDeclaration> handledFiles = KnobDeclaration.findAllIn(file).stream()

@@ -7,29 +7,22 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Decides which changed lines count for the coverage of a patch series, in a file that is neither C nor assembly. Each
- * line that counts gets a {@link Probe}, which is a set of instructions. The line has run if one of them has.
- *
- * <ul>
- *   <li>A Makefile's line counts as run if any code ran in the objects that it concerns.
- *   <li>A hunk of Rust or of a device tree counts as not built.
- *   <li>Other files, such as Kconfig files, have no lines that count.
- * </ul>
+ * The probes of a changed file that is neither C nor assembly. A Makefile's line has run if any code of its objects
+ * has. Rust and device trees count as not built. Other files have no lines that count.
  */
 final class OtherFileHunks {
     private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
     private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
     private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
-    /** Matches a word of a Makefile that ends in ".o" or "/", such as {@code rmap.o} or {@code damon/}. */
     private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
 
     private static final String TAB = " ".repeat(8);
 
     private final Series.FileChange change;
     private final CompiledCode compiledCode;
-    /** The file's lines before the series, with comments and help texts blanked. */
+    /** With comments and help texts blanked. */
     private final List<String> before;
-    /** The same lines after the series. */
+
     private final List<String> after;
 
     OtherFileHunks(Series.FileChange change, CompiledCode compiledCode) {
@@ -39,12 +32,10 @@ final class OtherFileHunks {
         this.after = withoutCommentsAndHelp(change.path(), change.after());
     }
 
-    /** False if only white space differs, or the comments and help texts of a Makefile or Kconfig file. */
     boolean changesCode() {
         return change.hunks().stream().anyMatch(this::changesWords);
     }
 
-    /** The probes of each hunk, in order. */
     List<HunkProbes> hunks() {
         return change.hunks().stream().map(this::probesOf).toList();
     }
@@ -78,13 +69,7 @@ final class OtherFileHunks {
         return HunkProbes.ofStandInLine(change, hunk, notBuilt);
     }
 
-    /**
-     * Returns the probe for an added line of a Makefile. If {@code obj-y += a.o} becomes {@code obj-y += a.o b.o}, the
-     * probe is the code of {@code b.o}. If none of the line's object files is new, the probe is the code of all of
-     * them. For a line that sets flags and names no object file, it is the code of the whole directory.
-     *
-     * @param oldWords the words that the hunk deletes
-     */
+    /** The code of the line's new object files, or else of all of them, or else of the whole directory. */
     private Probe probeOfMakefileLine(String line, List<String> oldWords) {
         String directory = change.path().substring(0, change.path().lastIndexOf('/') + 1);
         List<String> namedObjects = OBJECT_OR_DIRECTORY
@@ -101,7 +86,6 @@ final class OtherFileHunks {
         return Probe.union(counted.stream().map(name -> probeOfObject(directory, name)));
     }
 
-    /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
     private Probe probeOfObject(String directory, String name) {
         String withoutFlagsPrefix = name.replaceFirst("^[A-Z_]+_", "");
         // "rmap.o" becomes "rmap.", so that it matches both rmap.c and rmap.S.
@@ -121,7 +105,6 @@ final class OtherFileHunks {
         return List.of(String.join(" ", lines).strip().split("\\s+"));
     }
 
-    /** The lines of a file, with the comments and help texts of Makefiles and Kconfig files blanked. */
     private static List<String> withoutCommentsAndHelp(String path, String text) {
         List<String> lines = List.of(text.replace("\t", TAB).split("\n", -1));
         if (path.contains("Kconfig")) {
@@ -135,7 +118,6 @@ final class OtherFileHunks {
         return lines;
     }
 
-    /** Blanks each keyword "help" and its text, which is the following lines that are indented further. */
     private static List<String> withoutHelp(List<String> lines) {
         List<String> result = new ArrayList<>();
         boolean inHelp = false;

@@ -4,10 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/**
- * A page table layout other than the default one, under which some code behaves differently. If a series changes such
- * code, the report advises a second run with that layout. The code is recognised by the names that it uses.
- */
+/** A layout under which some code behaves differently. That code is recognised by the names that it uses. */
 enum PageTableLayout {
     /** The default, with 39 address bits and 4K pages, has only three levels: the PUD is folded into the PGD. */
     FOUR_LEVELS(
@@ -21,11 +18,8 @@ enum PageTableLayout {
             "CONFIG_ARM64_16K_PAGES",
             Set.of("CONFIG_ARM64_16K_PAGES", "CONFIG_ARM64_64K_PAGES"));
 
-    /** The identifiers whose meaning depends on the layout. */
     private final Pattern names;
-    /** What differs, in the words of the advice. */
     private final String property;
-    /** The config option to suggest. */
     private final String option;
     /** The options with which a kernel already has this layout. */
     private final Set<String> chosenBy;
@@ -37,7 +31,6 @@ enum PageTableLayout {
         this.chosenBy = chosenBy;
     }
 
-    /** Whether code with these words would differ under this layout from a kernel with these options. */
     boolean mattersTo(List<String> words, Set<String> options) {
         return chosenBy.stream().noneMatch(options::contains) && words.stream().anyMatch(names.asMatchPredicate());
     }

@@ -8,21 +8,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The instructions that show whether a piece of kernel source has run, such as a changed line. For coverage, the source
- * counts as run if any one of these instructions has run.
+ * The instructions, numbered as in the {@link LineTable}, of which any one shows that a piece of source has run.
  *
- * @param instructions the instructions, numbered as in the {@link LineTable}
  * @param whyNoInstructions why there are no instructions; {@link Reason#NONE} if there are some, or if the source is
  *     not executable
  */
 record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
     /** The source is not executable, so coverage ignores it. */
     static final Probe NOTHING_TO_RUN = of(Set.of());
-    /** The source's file is not compiled. */
+
     static final Probe FILE_NOT_BUILT = withoutInstructions(Reason.of(Reason.Kind.FILE, List.of()));
-    /** The compiler saw the source, but left no instruction for it. */
     static final Probe OPTIMISED_AWAY = withoutInstructions(Reason.of(Reason.Kind.OPTIMISED, List.of()));
-    /** The source defines a name that has other definitions under {@code #if}s. It is unknown which was compiled. */
+    /** The name has other definitions under {@code #if}s, and it is unknown which was compiled. */
     static final Probe AMBIGUOUS_DEFINITION = withoutInstructions(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
 
     static Probe of(Set<Integer> instructions) {
@@ -33,10 +30,7 @@ record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
         return new Probe(Set.of(), whyNoInstructions);
     }
 
-    /**
-     * Returns a probe with the instructions of all these probes. If they have no instructions, returns the first probe
-     * that gives a reason for that, or else {@link #NOTHING_TO_RUN}.
-     */
+    /** Without any instructions, returns the first probe that gives a reason, or else {@link #NOTHING_TO_RUN}. */
     static Probe union(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
         Probe fallback = NOTHING_TO_RUN;

@@ -9,20 +9,9 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Chooses the {@link Probe} for a line or function of the patched kernel: the instructions whose execution shows that
- * it has run. {@link SourceHunks} asks for the probe of each changed line.
- *
- * <p>A line consists of {@link Unit}s, such as statements, declarations and directives. Most statements have
- * instructions of their own. For a unit without instructions, other code stands in:
- *
- * <ul>
- *   <li>for a macro, variable or type, the code that uses it ({@link DefinitionUses});
- *   <li>for a function's signature, its body;
- *   <li>for an {@code #if}, the code that it encloses;
- *   <li>for a statement or label, a neighbouring statement ({@link NeighbourSearch}).
- * </ul>
- *
- * <p>If nothing can stand in, the probe has no instructions and carries the reason.
+ * Chooses the {@link Probe} for a line or function of the patched kernel. Other code stands in for a unit without
+ * instructions: a definition's uses, a signature's body, the code that an {@code #if} encloses, or a neighbouring
+ * statement.
  */
 final class Probes {
 
@@ -34,10 +23,6 @@ final class Probes {
         this.definitionUses = new DefinitionUses(tree);
     }
 
-    /**
-     * Returns the probe for a source line: the union of the probes of the units on the line. Braces and empty
-     * statements such as {@code (void)0;} do not count.
-     */
     Probe probeOfLine(SourceFile file, int line) {
         List<Integer> countedUnitIndexes = new ArrayList<>();
         boolean hasExecutableUnit = false;
@@ -55,10 +40,6 @@ final class Probes {
         return Probe.union(countedUnitIndexes.stream().map(index -> probeOfUnit(file, index)));
     }
 
-    /**
-     * Returns the instructions of the unit at an index of {@code file.units()} or, if it has none, the code that stands
-     * in for it.
-     */
     Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
         if (unit.is(Kind.IF_DIRECTIVE)) {
@@ -84,7 +65,6 @@ final class Probes {
                 && function.stream().allMatch(unit -> unit.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
     }
 
-    /** Returns the code that stands in for a unit that was compiled, but has no instructions. */
     private Probe standInFor(SourceFile file, int index) {
         Unit unit = file.units().get(index);
         if (unit.is(Kind.DEFINITION)) {
@@ -93,17 +73,12 @@ final class Probes {
         if (unit.is(Kind.SIGNATURE)) {
             return probeOfFunction(file, file.functionAroundUnit(index));
         }
-        // For any other unit, a neighbouring statement stands in. A label or a bare "else" runs when the unit after it
-        // does, so the search starts at that unit.
+        // A label or a bare "else" runs when the unit after it does, so the search starts at that unit.
         boolean isLabelOrElse = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
         int start = isLabelOrElse && index + 1 < file.units().size() ? index + 1 : index;
         return new NeighbourSearch(this, code, file, unit.first(), /* isForDeletedCode= */ false).startingAt(start);
     }
 
-    /**
-     * Returns the probe for a directive such as {@code #if} or {@code #else}: the code of the arms that it opens or
-     * closes. An arm reaches from the line of one such directive to the line of the next.
-     */
     private Probe probeOfDirective(SourceFile file, Unit directive) {
         List<Probe> probesOfArms = new ArrayList<>();
         for (Conditionals.Arm arm : code.conditionals(file).arms()) {
@@ -116,9 +91,7 @@ final class Probes {
         return Probe.union(probesOfArms.stream());
     }
 
-    /** Returns the probe for the whole function that contains a line. */
     Probe probeOfFunctionAt(SourceFile file, int line) {
-        // The line may have no unit, for example if it is blank. The next unit in the file is then used.
         OptionalInt nextUnitIndex =
                 file.unitIndexesOnLines(line, /* last= */ Integer.MAX_VALUE).findFirst();
         return nextUnitIndex.isPresent()
@@ -127,9 +100,8 @@ final class Probes {
     }
 
     /**
-     * Returns the instructions of a function, given as its units. A function of at most one statement may have been
-     * inlined so that no instruction is listed for its lines. The code that calls it then stands in, unless {@code
-     * #if}s make it unclear which definition of the function was compiled.
+     * A function of at most one statement may be inlined without any instruction listed for its lines. Its callers then
+     * stand in.
      */
     Probe probeOfFunction(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {
@@ -146,17 +118,14 @@ final class Probes {
         return body.hasInstructions() ? body : Probe.OPTIMISED_AWAY;
     }
 
-    /** Returns the probe for a macro, variable, type or function: the code that uses it. */
     Probe probeOfUses(SourceFile file, Unit definition) {
         return definitionUses.probeOfUses(file, definition, this);
     }
 
-    /** Returns the probe for a line that the compiler has merged into nearby code, such as its condition. */
     Probe probeOfFoldedLine(SourceFile file, int line) {
         return new FoldedLineProbes(this, code, file).probeOf(line);
     }
 
-    /** Returns the probe for code that was deleted just before a line, or for a goto label on that line. */
     Probe probeOfCodeAround(SourceFile file, int line) {
         return new DeletionSiteProbes(this, code, file).probeBefore(line);
     }

@@ -4,15 +4,10 @@ import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import java.util.Collection;
 import java.util.List;
 
-/**
- * Why a changed line is not in the kernel, or cannot run there.
- *
- * @param names the options, functions or interfaces that the reason's text lists
- */
+/** Why a changed line is not in the kernel, or cannot run there. Its text lists the {@code names}. */
 public record Reason(Kind kind, List<String> names) {
     public static final Reason NONE = new Reason(Kind.NONE, List.of());
 
-    /** The kinds of reason, each with the status that it gives to a line. */
     public enum Kind {
         NONE(Status.NEVER_RAN, ""),
         NO_BASE(Status.NOT_BUILT, "no working base to run it on"),
@@ -44,7 +39,6 @@ public record Reason(Kind kind, List<String> names) {
         return kind.status;
     }
 
-    /** The reason in words, such as {@code needs CONFIG_KSM}. */
     public String text() {
         return kind.text + String.join(", ", names);
     }

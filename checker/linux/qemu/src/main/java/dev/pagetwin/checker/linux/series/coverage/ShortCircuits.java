@@ -14,19 +14,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the lines of the kernel that short-circuit evaluation may have skipped. In {@code if (enabled && f())}, the
- * line table cannot show whether {@code f()} ran, because both operands belong to one statement. Coverage would thus
- * count the line of {@code f()} as run even if {@code enabled} was always false.
- *
- * <p>A {@link Unit} is a piece of source, such as a statement or the head of a branch ({@code CONTROL}).
+ * Finds the lines that short-circuit evaluation may have skipped. In {@code if (enabled && f())}, the line table cannot
+ * show whether {@code f()} ran, because both operands belong to one statement.
  */
 record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
-    /**
-     * Returns the condition that may have skipped a line, or empty if there is none. Such a condition ran, tests one of
-     * the names, and has a later operand on that line.
-     *
-     * @param names the variables and functions whose test may cut the condition short, such as {@code enabled}
-     */
+    /** Returns a condition that ran, tests one of the names, and has a later operand on the line. */
     Optional<Condition> conditionThatMaySkip(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
         // The first unit is the signature, and the last is the closing brace.
@@ -44,15 +36,10 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
         return Optional.empty();
     }
 
-    /**
-     * Returns the first line of a unit that may be skipped after a test of one of the names. For the name {@code
-     * enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}. Empty if there is no such line.
-     */
     private OptionalInt firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
         if (Collections.disjoint(names, unit.names())) {
             return OptionalInt.empty();
         }
-        // Go to the first of the names, then to the next &&, || or ?, and take the token after that operator.
         return tree.patchedFile(function.path()).tokens().stream()
                 .filter(token -> unit.overlaps(token.line(), token.line()))
                 .dropWhile(token -> !isAmong(token, names))
@@ -62,22 +49,18 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
                 .findFirst();
     }
 
-    /** Whether a token is one of the names. In a set of names, a field of a struct has a leading dot. */
+    /** In a set of names, a field of a struct has a leading dot. */
     private static boolean isAmong(Token token, Set<String> names) {
         return names.contains(token.text()) || names.contains("." + token.text());
     }
 
-    /**
-     * Whether every operand of the condition at an index is known to have been evaluated. That is so if the condition
-     * has no {@code ||} or {@code ?}, and its body ran.
-     */
+    /** Known only if the condition has no {@code ||} or {@code ?}, and its body ran. */
     private boolean allOperandsRan(SourceFunction function, int index) {
         Unit head = function.units().get(index);
         boolean hasOrOrTernary = head.words().contains("||") || head.words().contains("?");
         if (!head.is(Kind.CONTROL) || hasOrOrTernary) {
             return false;
         }
-        // The body is the following units that are nested more deeply than the head.
         Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > head.depth());
         // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
         return body.anyMatch(

@@ -13,26 +13,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/**
- * Decides which lines count for the coverage of a patch series, in one changed C or assembly file. Each line that
- * counts gets a {@link Probe}: the instructions that show that it ran.
- *
- * <ul>
- *   <li>In a hunk that adds code, the added lines count.
- *   <li>A hunk that only deletes code counts as at most one line, whose probe {@link DeletionProbes} chooses.
- *   <li>No line counts in a hunk that {@link HunkFilter} rejects, such as one that changes only comments.
- * </ul>
- *
- * <p>The file is read as {@link Unit}s, such as statements and definitions.
- */
+/** Decides which lines of a changed C or assembly file count for coverage, and gives each a {@link Probe}. */
 final class SourceHunks {
     private final Series.FileChange change;
     private final Probes probes;
-    /** The file without the series. */
     private final SourceFile before;
-    /** The file with the series. */
     private final SourceFile after;
-    /** Whether the file is compiled into this kernel. */
     private final boolean fileIsBuilt;
 
     private final HunkFilter filter;
@@ -48,12 +34,10 @@ final class SourceHunks {
         this.filter = new HunkFilter(change, before, after);
     }
 
-    /** False if only comments and white space differ. */
     boolean changesCode() {
         return filter.changesCode();
     }
 
-    /** The probes of each hunk, in order. */
     List<HunkProbes> hunks() {
         Set<Integer> indexesToTest = filter.indexesToTest();
         List<HunkProbes> hunks = new ArrayList<>();
@@ -64,12 +48,10 @@ final class SourceHunks {
         return hunks;
     }
 
-    /** Returns the lines to measure for a hunk: its added lines, or else the code around what it deletes. */
     private HunkProbes probesOf(Series.Hunk hunk) {
         List<ProbedLine> lines = addedLines(hunk);
         if (lines.stream().anyMatch(probed -> probed.probe().hasInstructions())) {
-            // The hunk has other lines that can be measured. So drop each line that was only reindented and has no
-            // instruction: it is not new code, and nothing could show that it ran.
+            // A reindented line without instructions is not new code, and nothing could show that it ran.
             lines.removeIf(
                     probed -> probed.probe().equals(Probe.OPTIMISED_AWAY) && isOnlyReindented(hunk, probed.line()));
         }
@@ -84,17 +66,13 @@ final class SourceHunks {
         return HunkProbes.ofStandInLine(change, hunk, standIn);
     }
 
-    /** Whether an added line has the same tokens as a line that the hunk deletes. */
     private boolean isOnlyReindented(Series.Hunk hunk, int line) {
         List<String> words = after.words(line, line);
         return IntStream.rangeClosed(hunk.oldFirst(), hunk.oldLast())
                 .anyMatch(oldLine -> before.words(oldLine, oldLine).equals(words));
     }
 
-    /**
-     * Returns the added lines that count. Lines with only braces, labels or declarations would inflate the count, so
-     * they count only in a hunk that adds nothing else.
-     */
+    /** Braces, labels and declarations would inflate the count, so they count only in a hunk that adds nothing else. */
     private List<ProbedLine> addedLines(Series.Hunk hunk) {
         List<ProbedLine> codeLines = new ArrayList<>();
         List<ProbedLine> structuralLines = new ArrayList<>();
@@ -121,17 +99,12 @@ final class SourceHunks {
         return unitsOnLine.size() == 1 && unitsOnLine.get(0).is(Unit.Kind.DEFINITION);
     }
 
-    /**
-     * Makes a macro or table of many lines count as one line. If an {@code #if} leaves out some of its lines, these
-     * count as a second line, so that the report shows them as not built.
-     */
+    /** A macro or table counts as one line. What an {@code #if} leaves out of it is a second, reported as not built. */
     private static final class CountedDefinitions {
-        /** The lines of one definition that all have instructions, or all lack them for the same kind of reason. */
         private record Part(int firstLineOfDefinition, Reason.Kind whyNoInstructions) {}
 
         private final Set<Part> counted = new HashSet<>();
 
-        /** Counts a line of a definition, and returns true. Returns false if a line of the same part has counted. */
         boolean countOnce(Unit definition, Probe probeOfLine) {
             Reason reason = probeOfLine.whyNoInstructions();
             return counted.add(new Part(definition.first(), reason.kind()));
@@ -146,20 +119,13 @@ final class SourceHunks {
                 .toArray();
     }
 
-    /**
-     * Whether a line has only labels, which the compiler has merged into the code around them. Such a line is not
-     * counted: a label does nothing itself, and no instruction could show for certain that it was reached.
-     */
+    /** Not counted: a label does nothing itself, and no instruction could show that it was reached. */
     private boolean isLabelMergedIntoCode(int line, List<Unit> units, Probe probe) {
         return probe.equals(Probe.OPTIMISED_AWAY)
                 && units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))
                 && probes.probeOfFoldedLine(after, line).hasInstructions();
     }
 
-    /**
-     * Pairs a line with its probe. If the compiler left no instruction for the line, nearby code may become the probe
-     * instead, such as the condition that guards the line. The line is then marked as <em>folded</em> into that code.
-     */
     private ProbedLine probedLine(int line, Probe probe) {
         if (probe.equals(Probe.OPTIMISED_AWAY)) {
             Probe nearbyCode = probes.probeOfFoldedLine(after, line);

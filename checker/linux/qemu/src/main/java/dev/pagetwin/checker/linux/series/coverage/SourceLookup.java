@@ -16,38 +16,27 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/**
- * Finds the source of places in a built kernel. A place is either a frame of a stack trace, or an instruction that ran
- * in a test. An instruction is given as a number, which {@link Trace#instructionNumber} computes from its address.
- *
- * <p>Because of inlining, an address has a chain of source positions. The chain starts in the innermost inlined
- * function, and ends in the real function that contains the address.
- */
+/** Finds the source of stack frames and of instructions ({@link Trace#instructionNumber}) in a built kernel. */
 public final class SourceLookup {
-    /** The C files of memory management (including fork and MTE) and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
     private final Build build;
     private final KernelSymbols symbols;
     private final Addr2Line addr2Line;
 
-    /** Prepares to look up places in the kernel {@code build}. */
     public SourceLookup(Build build, Toolchain tools) {
         this.build = build;
         this.symbols = new KernelSymbols(build, tools);
         this.addr2Line = new Addr2Line(build, tools);
     }
 
-    /** Returns a kernel's report, such as an oops, with the file and line added to each stack frame. */
     public String withSourceLines(String report) {
         return new StackFrames(symbols, addr2Line).withSourceLines(report);
     }
 
     /**
-     * Returns the first place in memory management or in a file system that a sequence of instructions passes. Only C
-     * files count; see {@link #MM_FILE}.
+     * Returns a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}, or an empty text.
      *
-     * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
      * @throws SetupException if nm or addr2line fails
      */
     public String firstPlaceInMmOrFs(List<Integer> instructions) {
@@ -64,8 +53,7 @@ public final class SourceLookup {
     }
 
     /**
-     * Looks up the source files of functions. Each function is given, and keyed in the result, by the number of its
-     * first instruction. A function without line numbers is left out.
+     * The key is the number of a function's first instruction. A function without line numbers is left out.
      *
      * @throws SetupException if nm or addr2line fails
      */
@@ -86,7 +74,6 @@ public final class SourceLookup {
         return files;
     }
 
-    /** Returns the search for the kernel's conditional branches, which shares this object's table of symbols. */
     ConditionalBranches conditionalBranches() {
         return new ConditionalBranches(build, symbols, addr2Line);
     }

@@ -9,25 +9,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A built kernel in pagetwin's cache. Its files never change.
+ * A built kernel in the cache. Its files never change.
  *
- * @param directory holds the Image, vmlinux, the config and related files, and any data that is later computed from
- *     them
- * @param sourceRoot the root of the kernel's source tree, as the debug information spells it
- * @param inputs the source files and headers that the compiler read for this kernel, relative to the source tree
- * @param notes remarks about the config for the user, such as the options that were switched on
- * @param compiled the number of files that this run had to compile to get the kernel
+ * @param sourceRoot as the debug information spells it
+ * @param inputs the sources and headers that the compiler read, relative to the tree
+ * @param compiled the number of files that this run had to compile
  */
 public record Build(Path directory, String sourceRoot, Set<String> inputs, List<String> notes, int compiled) {
     public Path image() {
         return directory.resolve("Image");
     }
 
-    /**
-     * Returns the contents of the Image.
-     *
-     * @throws dev.pagetwin.checker.common.host.SetupException if the file cannot be read
-     */
+    /** @throws dev.pagetwin.checker.common.host.SetupException if the file cannot be read */
     public byte[] imageBytes() {
         return Directories.readBytes(image());
     }
@@ -36,19 +29,17 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return directory.resolve("vmlinux");
     }
 
-    /** Returns the addresses of kernel variables and the offsets of fields, which pagetwin's QEMU plugin needs. */
     public Layout layout() {
         return Layout.parse(Directories.readLatin1(directory.resolve("layout")));
     }
 
-    /** Makes a path from the debug information relative to {@link #sourceRoot}. A path outside that root is kept. */
+    /** A path outside {@link #sourceRoot} is kept. */
     public String relative(String file) {
         Path root = Path.of(sourceRoot).normalize();
         Path path = Path.of(file).normalize();
         return (path.startsWith(root) ? root.relativize(path) : path).toString();
     }
 
-    /** The file that lists the compiler's warnings. */
     Path warnings() {
         return directory.resolve("warnings");
     }

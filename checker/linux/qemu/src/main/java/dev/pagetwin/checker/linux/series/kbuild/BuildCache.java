@@ -23,37 +23,24 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The cache of built kernels and their workspaces, in {@code builds} below the cache directory. An <em>entry</em> is a
- * directory {@code builds/KIND/NAME}. A <em>workspace</em> is the entry in which the kernels of one Linux release are
- * compiled. Several processes may use the cache at once:
- *
- * <ul>
- *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. Many processes can lease the
- *       same entry, and a leased entry is never evicted. {@link Leases} implements this with file locks.
- *   <li>A workspace also has a lock of its own, so that only one build at a time changes it; see {@link #tryRunLocked}.
- *   <li>Kernels are stored, and entries are deleted, by renaming, so that an interruption leaves neither half done.
- * </ul>
- *
- * <p>{@link #trim} evicts the least recently used entries when the cache is over its limit.
+ * The cache of built kernels and their workspaces, whose entries are the directories {@code builds/KIND/NAME}. Several
+ * processes may use it at once: a leased entry is never evicted, a workspace is changed only under its own lock, and
+ * entries are stored and deleted by renaming, so that an interruption leaves nothing half done.
  */
 public final class BuildCache implements Closeable {
-    /** The environment variable that limits the size of {@link #root}. */
     static final String LIMIT_VARIABLE = "PAGETWIN_CACHE_GB";
 
-    /** The default limit in gigabytes, which has room for three workspaces and some dozens of kernels. */
+    /** Room for three workspaces and some dozens of kernels. */
     private static final String DEFAULT_GB = "10";
 
-    /** The file in a workspace that remembers its size. */
     private static final String SIZE_FILE = "size";
 
     private static final double BYTES_PER_GB = 1e9;
 
     private final Path root;
 
-    /** The leases on the entries that this instance has used. */
     private final Map<Path, FileLock> leases = new HashMap<>();
 
-    /** The kinds of entry. Each kind has a directory, which is its name in lower case. */
     public enum Kind {
         /** One {@link Workspace} for each release of Linux. */
         WORKSPACES,
@@ -69,14 +56,9 @@ public final class BuildCache implements Closeable {
         TRASH
     }
 
-    /** A kernel or a workspace, as it is listed for the user. */
     public record ListedEntry(Path directory, String description, long bytes) {}
 
-    /**
-     * Opens the cache below a directory, which need not exist yet.
-     *
-     * @throws dev.pagetwin.checker.common.host.SetupException if the path cannot be resolved
-     */
+    /** @throws dev.pagetwin.checker.common.host.SetupException if the path cannot be resolved */
     public BuildCache(Path cacheDirectory) {
         try {
             root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
@@ -90,7 +72,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Converts a value of {@link #LIMIT_VARIABLE} to bytes. Null or an empty value gives the default.
+     * Returns bytes.
      *
      * @throws BadInput if the value is not a number
      */
@@ -114,8 +96,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Returns the directory of an entry, which need not exist yet, and marks it as just used. No process evicts it
-     * before {@link #close}.
+     * Returns an entry's directory, which need not exist yet. No process evicts it before {@link #close}.
      *
      * @throws IOException if the lease cannot be taken
      */
@@ -129,20 +110,12 @@ public final class BuildCache implements Closeable {
         return entry;
     }
 
-    /**
-     * Returns the file for a small cached result, and protects it as {@link #lease} does.
-     *
-     * @throws IOException if the lease cannot be taken
-     */
+    /** @throws IOException if the lease cannot be taken */
     public Path leaseResultFile(String key) throws IOException {
         return lease(Kind.RESULTS, key).resolve("result");
     }
 
-    /**
-     * Lets other processes evict the entries that this instance has used.
-     *
-     * @throws IOException if a lease cannot be released
-     */
+    /** @throws IOException if a lease cannot be released */
     @Override
     public void close() throws IOException {
         for (FileLock lease : leases.values()) {
@@ -151,7 +124,6 @@ public final class BuildCache implements Closeable {
         leases.clear();
     }
 
-    /** Evicts the least recently used entries until the rest fit into {@code limit} bytes, or are all in use. */
     void trim(long limit) throws IOException {
         record SizedEntry(Path entry, long lastUse, long bytes) {}
         List<SizedEntry> oldestFirst = new ArrayList<>();
@@ -168,8 +140,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Returns an entry's size in bytes. Measuring a workspace takes too long to do in each run, so its size is stored
-     * in {@link #SIZE_FILE} until {@link #forgetSize} deletes that file.
+     * In bytes. Measuring a workspace takes too long to do in each run, so its size is stored in {@link #SIZE_FILE}.
      */
     private long sizeOf(Path entry) throws IOException {
         Path sizeFile = entry.resolve(SIZE_FILE);
@@ -177,27 +148,23 @@ public final class BuildCache implements Closeable {
             // If another build holds the lock, nothing is stored this time.
             tryRunLocked(entry, BuildCache::storeSize);
         }
-        // Without a size file, measure the entry now. That happens if the entry is not a workspace, or if another build
-        // holds the workspace's lock.
         String storedSize = StateFiles.read(sizeFile);
         boolean isNumber = storedSize.matches("\\d{1,18}");
         return isNumber ? Long.parseLong(storedSize) : Directories.totalBytes(entry);
     }
 
     private static void storeSize(Path workspace) throws IOException {
-        // Creating the file changes the directory's modification time, which trim() takes for the time of its last use.
-        // So restore that time.
+        // Creating the file changes the directory's time, which trim() takes for its last use.
         FileTime lastUse = Files.getLastModifiedTime(workspace);
         StateFiles.write(workspace.resolve(SIZE_FILE), Long.toString(Directories.totalBytes(workspace)));
         Files.setLastModifiedTime(workspace, lastUse);
     }
 
-    /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
+    /** The caller holds the workspace's lock. */
     void forgetSize(Path workspace) throws IOException {
         Files.deleteIfExists(workspace.resolve(SIZE_FILE));
     }
 
-    /** Deletes an entry, or returns false if it is in use. */
     private boolean evict(Path entry) throws IOException {
         try (FileLock exclusive = Leases.tryExclusive(root, entry)) {
             boolean isInUse = exclusive == null;
@@ -213,11 +180,7 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /**
-     * Lists the workspaces and kernels.
-     *
-     * @throws BadInput if the cache cannot be read
-     */
+    /** @throws BadInput if the cache cannot be read */
     public List<ListedEntry> list() {
         List<ListedEntry> entries = new ArrayList<>();
         try {
@@ -252,8 +215,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Creates or replaces an entry. {@code work} fills a temporary directory in the trash, which is then renamed to
-     * {@code entry}. An interruption leaves only that temporary directory, and {@link #trim} can evict it later.
+     * Creates or replaces an entry. {@code work} fills a directory in the trash, so an interruption leaves only that.
      */
     void publish(Path entry, Directories.Work work) throws IOException {
         Path staged = Files.createDirectories(newTrashEntry());
@@ -267,9 +229,7 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /**
-     * Deletes a directory. It is moved to the trash first, so that an interruption cannot leave half of it in place.
-     */
+    /** Moves it to the trash first, so that an interruption cannot leave half of it in place. */
     void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             Files.createDirectories(directory(Kind.TRASH));
@@ -278,15 +238,12 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /** Returns an unused path in the trash. The path is leased, so that no other process evicts it while we use it. */
+    /** The path is leased, so that no other process evicts it. */
     private Path newTrashEntry() throws IOException {
         return lease(Kind.TRASH, UUID.randomUUID().toString());
     }
 
-    /**
-     * Runs {@code work} on a workspace's directory, while holding the workspace's lock. Returns false without waiting
-     * if another thread or process holds the lock.
-     */
+    /** Returns false without waiting if another thread or process holds the lock. */
     boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
         return new WorkspaceLock(root.resolve("locks")).tryRunLocked(workspace, work);
     }

@@ -12,33 +12,26 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Reports a kernel build's progress, and ends the build if the user asks to stop.
- *
- * <p>To estimate the time left, it compares the <em>work</em> of the files that make has started with the work that
- * remains. The unit of work is the effort of compiling one byte of source.
+ * Reports a build's progress, and ends the build if the user asks to stop. The unit of <em>work</em> is the effort of
+ * compiling one byte of source.
  */
 final class BuildProgress {
     /** The work that every file costs in addition to its own size, mostly for its headers. */
     private static final long FILE_WORK = 20_000;
 
-    /** The work of linking the kernel. */
     private static final long LINK_WORK = 10 * FILE_WORK;
 
-    /** How long this machine's speed is measured before the first estimate. */
     private static final int MEASURING_SECONDS = 10;
 
-    /** A longer time is shown in minutes. */
     private static final int MAX_SECONDS_SHOWN = 99;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** The number of commands that a build runs in parallel. */
     static final int PARALLEL_JOBS = Runtime.getRuntime().availableProcessors();
 
     private final Progress progress;
     private final Stop stop;
 
-    /** The text that {@link #announce} puts in front of each report; empty if there is none. */
     private String notice = "";
 
     BuildProgress(Progress progress, Stop stop) {
@@ -46,21 +39,17 @@ final class BuildProgress {
         this.stop = stop;
     }
 
-    /** Puts an urgent notice in front of all further progress reports. */
     void announce(String text) {
         notice = text + "; ";
     }
 
-    /** Reports what the build is doing, without a time estimate. Also calls {@link #checkStop}. */
     void reportPhase(String message) {
         checkStop();
         progress.at(notice + message, /* steps= */ 0, /* max= */ 0);
     }
 
     /**
-     * Starts the time estimate for compiling some objects. Each object is named by its stem, such as {@code mm/rmap}.
-     *
-     * @return a callback that reports the progress, given the objects that make has started so far
+     * Objects are named by their stems, such as {@code mm/rmap}. The callback takes those that make has started so far.
      */
     Consumer<List<String>> startEstimate(Path tree, List<String> objects) {
         Map<String, Long> workByObject = new HashMap<>();
@@ -73,18 +62,14 @@ final class BuildProgress {
     }
 
     /**
-     * Estimates the work of compiling a file. pagetwin compiles most of the kernel with {@code -O1}. A few directories
-     * get the slower {@code -O2}. In the main ones, a file's size counts double.
+     * Most of the kernel is compiled with {@code -O1}. The main directories that get the slower {@code -O2} count
+     * double.
      */
     private static long estimateWork(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
     }
 
-    /**
-     * Reports the progress, and the time left. An object counts as done as soon as make has started it.
-     *
-     * @param seconds the time since make began
-     */
+    /** An object counts as done as soon as make has started it. {@code seconds} is the time since make began. */
     void reportEstimate(Map<String, Long> workByObject, List<String> started, double seconds) {
         List<String> startedTargets =
                 started.stream().filter(workByObject::containsKey).distinct().toList();
@@ -106,14 +91,12 @@ final class BuildProgress {
         return seconds <= MAX_SECONDS_SHOWN ? seconds + " s" : Math.round(seconds / 60.0) + " min";
     }
 
-    /** Throws {@link Unsupported} if the user has asked to stop. */
     void checkStop() {
         if (stop.shouldStop() || Thread.currentThread().isInterrupted()) {
             throw new Unsupported("the kernel build was interrupted; the same command resumes it");
         }
     }
 
-    /** Sleeps briefly. Loops that wait for a process or a lock call this between two checks. */
     static void pause() {
         LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }

@@ -21,25 +21,15 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Reads what the last kernel build has recorded in the workspace, the directory in which kernels are built. It tells
- * which targets belong to the kernel, which warnings they gave, and which sources they read.
- *
- * <p>A <em>target</em> is a file that make produces, named relative to make's output directory. For the target {@code
- * mm/rmap.o}, kbuild keeps the command and the dependencies in {@code mm/.rmap.o.cmd}; see {@link KbuildTarget}.
- */
+/** Reads the targets, warnings and inputs of the last build in a workspace. */
 record BuildRecords(Workspace workspace) {
     /** The objects that are in the kernel although {@link #linkedObjects} lacks them, as they are linked separately. */
     private static final Pattern LINKED_APART =
             Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|\\.nvhe\\.o|version-timestamp");
 
-    /** The name of the .cmd file of an object, an assembly file or a linker script. */
     private static final Pattern COMPILER_COMMAND_FILE = Pattern.compile("\\..+\\.(o|s|lds)\\.cmd");
 
-    /**
-     * Returns the targets that were compiled for the last kernel. Objects that are left over from earlier kernels are
-     * omitted, unless they match {@link #LINKED_APART}: they still have a .cmd file, but are no longer linked.
-     */
+    /** Omits objects left over from earlier kernels: they still have a .cmd file, but are no longer linked. */
     List<String> targets(Toolchain tools) {
         Set<String> linked = linkedObjects(tools);
         List<String> targets = new ArrayList<>();
@@ -49,8 +39,7 @@ record BuildRecords(Workspace workspace) {
                 String target = workspace.objects().relativize(owner.file()).toString();
                 boolean isLinked =
                         linked.contains(target) || LINKED_APART.matcher(target).find();
-                // A target that is not an object is a generated file, such as a linker script. The archives cannot tell
-                // us whether it is still in use, so it is always included.
+                // The archives cannot tell whether a generated file, such as a linker script, is still in use.
                 if (isLinked || !target.endsWith(".o")) {
                     targets.add(target);
                 }
@@ -59,9 +48,6 @@ record BuildRecords(Workspace workspace) {
         return targets;
     }
 
-    /**
-     * Returns the compiler's distinct warnings for these targets, in the one-line form of {@link Warning#toCacheLine}.
-     */
     List<String> warnings(List<String> targets) throws IOException {
         // A warning in a header appears for many targets. Keep the first.
         Map<String, String> cacheLineByWarningText = new LinkedHashMap<>();
@@ -74,10 +60,7 @@ record BuildRecords(Workspace workspace) {
         return List.copyOf(cacheLineByWarningText.values());
     }
 
-    /**
-     * Returns the sources and headers of these targets. Reading all .cmd files is slow, so the result is cached for
-     * each top-level directory, such as {@code mm}, until a .cmd file below that directory changes.
-     */
+    /** Reading all .cmd files is slow, so the result is cached for each top-level directory. */
     Set<String> inputs(List<String> targets) throws IOException {
         Collection<List<Path>> groups = commandFilesByTopDirectory(targets).values();
         // The cache maps the digest of a group of .cmd files to the sources that they list, one on each line.
@@ -106,7 +89,6 @@ record BuildRecords(Workspace workspace) {
         return byTopDirectory;
     }
 
-    /** Returns a digest that changes if one of these files is added, removed or rewritten. */
     private static String digestOfNamesAndTimes(List<Path> files) {
         return Digest.of(files.stream()
                 .map(file -> file + " " + file.toFile().lastModified())
@@ -117,7 +99,6 @@ record BuildRecords(Workspace workspace) {
         return new KbuildTarget(workspace.objects().resolve(target));
     }
 
-    /** Returns the files of the tree that these .cmd files list as dependencies. */
     private Set<String> sourcesIn(List<Path> commandFiles) throws IOException {
         Set<String> dependencyLines = new HashSet<>();
         for (Path file : commandFiles) {
@@ -137,7 +118,6 @@ record BuildRecords(Workspace workspace) {
         return sources;
     }
 
-    /** Returns the members of the archives from which vmlinux is linked. */
     private Set<String> linkedObjects(Toolchain tools) {
         Set<String> linked = new HashSet<>();
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {

@@ -19,26 +19,14 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Runs one command of a kernel build for {@link Make}, and logs its output in the workspace, the directory in which
- * kernels are built. The command may run code from an untrusted patch series, and may be interrupted at any time.
- * Therefore:
- *
- * <ul>
- *   <li>The command runs in a sandbox, in which it can write only make's output directory and the precompiled headers.
- *   <li>A small shell script, the {@link #SUPERVISOR}, kills all its processes when the user stops the build or the JVM
- *       dies.
- *   <li>Its processes hold the {@link WriterLock}. If any of them survives, a later run can wait for it on that lock.
- *   <li>{@link BuildRecovery} is told when the command begins and ends, so that the next build can delete half-written
- *       files.
- * </ul>
- *
- * @param filesWithoutPch the C files that are compiled exactly as kbuild asks. Other files may get a precompiled header
- *     (PCH)
+ * Runs one command of a kernel build, which may run untrusted code and be interrupted at any time. So it runs in a
+ * sandbox that can write only make's output and the precompiled headers (PCH), under the {@link #SUPERVISOR}. Its
+ * processes hold the {@link WriterLock}, on which a later run can wait for survivors.
  */
 record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     /**
-     * A shell script that runs its arguments as a command. The script's stdin is a pipe from the JVM. When that pipe is
-     * closed, the script kills its whole process group. So the build ends even if the JVM is killed.
+     * Kills its process group when its stdin, a pipe from the JVM, is closed. So the build ends even if the JVM is
+     * killed.
      */
     private static final String SUPERVISOR = "exec 3<&0; " // keep the pipe as descriptor 3
             + "(read -r <&3; kill 0) & " // in the background: wait until it is closed, then kill the group
@@ -48,20 +36,15 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
     /** The name ({@code $0}) of the supervisor, which {@code bash -c} expects before the script's arguments. */
     private static final String SUPERVISOR_NAME = "kbuild";
 
-    /** Takes the place of the exit status while a program is still running. */
     private static final int NO_FAILURE_YET = 0;
 
     private static final int POLLS_PER_REPORT = 10;
 
-    /** Runs a program that writes to make's output directory, and shows the text {@code phase} as the progress. */
     MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
         return run(environment, program, _ -> progress.reportPhase(phase));
     }
 
-    /**
-     * Runs a program that writes to make's output directory. About once a second, {@code watcher} gets the text that
-     * the program has printed so far.
-     */
+    /** About once a second, {@code watcher} gets the text that the program has printed so far. */
     MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher) throws IOException {
         installWrappers();
         BuildRecovery recovery = new BuildRecovery(workspace);
@@ -79,8 +62,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
     }
 
     /**
-     * Cleans up after a program has ended, and tells {@code recovery} that no file is half written. If the program was
-     * cut short, this method throws instead, and the next build repairs the files.
+     * If the program was cut short, this throws, and the next build repairs the files.
      *
      * @throws Unsupported if the user, a signal or a problem of this machine (such as a full disk) cut the program
      *     short
@@ -96,7 +78,6 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         recovery.endWriting();
     }
 
-    /** Runs a command with its output in the workspace's log, and returns its exit status. */
     private int runLogged(List<String> command, Consumer<MakeOutput> watcher) throws IOException {
         OutputStream log = Files.newOutputStream(workspace.log());
         Process process = new ProcessBuilder(command)
@@ -116,7 +97,6 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         return process.exitValue();
     }
 
-    /** Waits for a process, and ends it with all its children if the user stops the build. */
     private void awaitExit(Process process, Consumer<MakeOutput> watcher) throws IOException {
         try {
             for (int poll = 0; process.isAlive(); poll++) {
@@ -150,7 +130,6 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         }
     }
 
-    /** Writes our wrapper scripts and their header ({@link Make#RESOURCES}) into the workspace, if they differ. */
     private void installWrappers() throws IOException {
         for (String name : Make.RESOURCES) {
             Path file = workspace.directory().resolve(name);
@@ -161,23 +140,18 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         }
     }
 
-    /** Reads the workspace's log as it is now, and pairs it with an exit status. */
     private MakeOutput readLog(int status) throws IOException {
         return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
     }
 
     /**
-     * Returns the command line for a program. It nests as: sandbox, environment, supervisor, writer lock, program.
-     *
-     * @param environment variables as {@code NAME=value}. The sandbox accepts them before a command, as a shell does
+     * Nests as: sandbox, environment, supervisor, writer lock, program. {@code environment} has {@code NAME=value}
+     * entries.
      */
     private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
-        // Tell our compiler wrapper where to keep precompiled headers.
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
-        // Tell our make wrapper where to record the steps of the build, which are kbuild's recursive makes.
         command.add("PAGETWIN_STEPS=" + workspace.recordedSubMakes());
-        // Tell the compiler wrapper which files get no precompiled header, usually those that the series changes.
         command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, SUPERVISOR_NAME));
         // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
@@ -195,7 +169,6 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
                 .wrap(command);
     }
 
-    /** Saves the output as a log in the cache, and returns its path. The path contains a digest of the output. */
     Path saveLog(MakeOutput output) throws IOException {
         Path log = workspace
                 .cache()

@@ -8,17 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
-/** Writes and reads the directory in which the {@link BuildCache} keeps one built kernel. */
 final class CachedKernel {
     private CachedKernel() {}
 
-    /**
-     * Copies the kernel that was just built into an empty directory, with all that {@link Build} reads.
-     *
-     * @param make has built the kernel, which is still among its workspace's objects
-     * @param name describes the kernel when the cache is listed
-     * @param notes what the summary has to say about the config
-     */
     static void store(Path directory, Make make, Toolchain tools, String name, List<String> notes) throws IOException {
         Workspace workspace = make.workspace();
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
@@ -36,7 +28,6 @@ final class CachedKernel {
         Checksums.record(directory);
     }
 
-    /** Reads a stored kernel, for which this run has compiled the given number of files. */
     static Build read(Path directory, int compiled) throws IOException {
         return new Build(
                 directory,
@@ -46,7 +37,7 @@ final class CachedKernel {
                 compiled);
     }
 
-    /** Whether a directory holds a usable kernel: its checksums match, and no killed objcopy left its Image empty. */
+    /** A killed objcopy may have left the Image empty. */
     static boolean isIntact(Path directory) {
         return Checksums.intact(directory)
                 && directory.resolve("Image").toFile().length() > 0;

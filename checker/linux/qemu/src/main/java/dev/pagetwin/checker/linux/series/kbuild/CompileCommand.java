@@ -14,50 +14,34 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The shell command with which an object file was compiled, so that {@link Preprocessor} can repeat it. pagetwin does
- * that after a header has changed, to find out whether the object can be reused without compiling it again.
+ * The command with which an object was compiled. {@link Preprocessor} repeats it after a header has changed, to find
+ * out whether the object can be reused.
  *
- * <p>kbuild calls the compiler through our wrapper script {@code cached-headers}, which precompiles the kernel's common
- * headers. If the object was compiled with these precompiled headers, the command has two parts: a part that many
- * files share, and the file's own arguments.
- *
- * @param object the path of the object file, relative to make's output directory
- * @param common the shared part; null if the object was compiled without precompiled headers
+ * @param object relative to make's output directory
+ * @param common the part that many files share; null if the object was compiled without precompiled headers
  * @param arguments the file's own arguments; the whole command if {@code common} is null
  * @param key a digest that changes whenever the object is compiled again
  */
 record CompileCommand(String object, @Nullable CommonHeaders common, String arguments, String key) {
     /**
-     * The first line of the .cmd file in which kbuild saves an object's command. In {@code savedcmd_mm/rmap.o :=
-     * DIR/cached-headers gcc -O2 -c -o mm/rmap.o mm/rmap.c}, group 1 is {@code gcc -O2} and group 2 is {@code
-     * mm/rmap.c}.
+     * In {@code savedcmd_mm/rmap.o := DIR/cached-headers gcc -O2 -c -o mm/rmap.o mm/rmap.c}, group 1 is {@code gcc -O2}
+     * and group 2 is {@code mm/rmap.c}.
      */
     private static final Pattern SAVED_COMMAND =
             Pattern.compile("\\S+ := \\S+/cached-headers ([^$\n]*) -c -o \\S+ (\\S+\\.c) *\n");
     /** The option that makes gcc write a dependency file, which a repeated command must not do. */
     private static final Pattern DEPENDENCY_OPTION = Pattern.compile("'?-Wp,-MMD,\\S+");
 
-    /**
-     * The options that rule out reuse. With them, line numbers or unused code can affect the object in ways that
-     * pagetwin does not analyse.
-     */
+    /** With these, line numbers or unused code can affect the object in ways that pagetwin does not analyse. */
     private static final Pattern UNSUPPORTED_OPTION =
             Pattern.compile(" -(fsanitize=|fprofile|flto|fplugin|fkeep-|fno-toplevel-reorder|gsplit-dwarf|O0)");
 
-    /**
-     * The shared part of a command. The headers are precompiled once for each distinct value of this record.
-     *
-     * @param compiler gcc and the shared flags
-     * @param includes the {@code -include} options that read the common headers
-     */
+    /** The headers are precompiled once for each distinct value of this record. */
     record CommonHeaders(String compiler, String includes) {}
 
     /**
-     * Reads the command of an object. Returns empty if the object can never be reused. That is so if it is not from a C
-     * file, or has an unsupported option. It is also so if the compiler warned, because the line numbers in the saved
-     * warning could become wrong.
-     *
-     * @param commandFileText the text of the object's .cmd file
+     * Empty if the object can never be reused: it is not from a C file, has an unsupported option, or gave a warning,
+     * whose saved line numbers could become wrong.
      */
     static Optional<CompileCommand> of(Workspace workspace, String object, String commandFileText) throws IOException {
         KbuildTarget target = new KbuildTarget(workspace.objects().resolve(object));
@@ -97,10 +81,7 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
                 && Files.size(target.warningsFile()) == 0;
     }
 
-    /**
-     * Returns a command that compiles the file only to get the compiler's errors and warnings. It uses {@code -S},
-     * because {@code -fsyntax-only} would miss the warnings about unused code.
-     */
+    /** Uses {@code -S}, because {@code -fsyntax-only} would miss the warnings about unused code. */
     String commandToShowWarnings() {
         return (common == null ? "" : common.compiler + " " + common.includes + " ") + arguments + " -S -o /dev/null";
     }

@@ -6,10 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * make has failed to build a kernel, usually because of an error in the sources, or else for lack of a tool that it
- * runs. A full disk, a signal or a similar problem of the host is not a compile error.
- */
+/** make has failed to build a kernel. A full disk, a signal or a similar problem of the host is not a compile error. */
 public final class CompileError extends BadInput {
     private static final long serialVersionUID = 1;
 
@@ -27,7 +24,6 @@ public final class CompileError extends BadInput {
         return lines().subList(1, lines().size());
     }
 
-    /** The files that may be the sources of the objects that failed. */
     Set<String> sources() {
         return sources;
     }

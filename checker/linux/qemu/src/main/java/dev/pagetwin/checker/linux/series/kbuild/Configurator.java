@@ -15,20 +15,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runs Kconfig to make the .config for a kernel build. The {@link ConfigRequest} combines the options that pagetwin
- * requires with the user's {@code --config} file, which is either a full .config or a fragment with a few options.
- *
- * <p>Kconfig silently drops an option whose dependencies are not met, so this class compares the result with the
- * request. It is an error if a required option, or an option in the user's fragment, did not take effect. Other
- * differences are only reported to the user as notes.
+ * Runs Kconfig, which silently drops an option whose dependencies are not met. That is an error for a required option
+ * or one in the user's fragment, and otherwise a note.
  */
 record Configurator(Make make, ConfigRequest request) {
     /**
      * Writes .config, and returns the notes for the user.
      *
      * @param files the digest of each source file, by path
-     * @param newOptions the options that the patch series adds to Kconfig. They are switched on if possible, unless the
-     *     user's fragment sets them
+     * @param newOptions those that the series adds; switched on if possible, unless the user's fragment sets them
      * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> newOptions) throws IOException {
@@ -40,9 +35,6 @@ record Configurator(Make make, ConfigRequest request) {
         return notes(result, newOptions);
     }
 
-    /**
-     * Joins the digests of the files that hold Kconfig's rules: the Kconfig files, the scripts and the top Makefile.
-     */
     private static String digestsOfRules(Map<String, String> files) {
         StringBuilder inputs = new StringBuilder();
         files.forEach((path, digest) -> {
@@ -61,13 +53,6 @@ record Configurator(Make make, ConfigRequest request) {
         return make.workspace().config();
     }
 
-    /**
-     * Runs Kconfig, and returns the value of each option in .config. A stamp file keeps a digest of the last run. If
-     * the rules, the request and .config are still the same, the run is skipped.
-     *
-     * @param rules the result of {@link #digestsOfRules}
-     * @param newOptionsToEnable options to switch on besides those of the request
-     */
     private Map<String, String> runKconfig(String rules, Collection<String> newOptionsToEnable) throws IOException {
         String text = request.text(newOptionsToEnable);
         Path stamp = make.workspace().activeSet().directory().resolve("configured");
@@ -82,16 +67,12 @@ record Configurator(Make make, ConfigRequest request) {
         return ConfigRequest.parse(configFile().toString(), StateFiles.read(configFile()));
     }
 
-    /** Returns a digest of Kconfig's inputs, and of .config as it is now. */
     private String digestOfRun(String rules, String requestText) throws IOException {
         // Kconfig probes the compiler, which kbuild's CROSS_COMPILE selects.
         String crossCompile = make.tools().prefix();
         return Digest.of(crossCompile + rules, requestText, StateFiles.read(configFile()));
     }
 
-    /**
-     * Returns the options of the user's file whose value in {@code result} is not the value that the user asked for.
-     */
     private List<String> overriddenUserOptions(Map<String, String> result) {
         List<String> options = new ArrayList<>(request.userValues().keySet());
         options.removeIf(option ->
@@ -99,9 +80,6 @@ record Configurator(Make make, ConfigRequest request) {
         return options;
     }
 
-    /**
-     * Throws {@link BadInput} if Kconfig has changed an option of the user's fragment, or left a required option off.
-     */
     private void requireRequestedValues(Map<String, String> result) {
         List<String> errors = new ArrayList<>();
         List<String> required = request.required();
@@ -143,7 +121,6 @@ record Configurator(Make make, ConfigRequest request) {
         return notes;
     }
 
-    /** Adds the line {@code HEADING: A, B, C} to {@code lines}, unless there are no options. */
     private static void addIfAny(List<String> lines, String heading, Stream<String> options) {
         List<String> names = options.toList();
         if (!names.isEmpty()) {

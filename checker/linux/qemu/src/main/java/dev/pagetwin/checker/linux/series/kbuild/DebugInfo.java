@@ -10,24 +10,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What gdb needs to debug a kernel: a vmlinux with full debug information, and a copy of the sources.
- *
- * <p>For speed, an ordinary build has only line tables. For gdb, pagetwin compiles some files again with information
- * on types and variables, and links a second vmlinux. Its code must be the same as in the ordinary build.
- *
- * @param kernel the ordinary build
- * @param directory holds the second vmlinux, and the sources in {@code source}
+ * A second vmlinux with full debug information, and a copy of the sources, for gdb. For speed, an ordinary build has
+ * only line tables. Both must have the same code.
  */
 public record DebugInfo(Build kernel, Path directory) {
-    /** The size of the build ID. The ID is a SHA-1 of all of vmlinux, so it changes with the debug information. */
+    /** The ID is a SHA-1 of all of vmlinux, so it changes with the debug information. */
     private static final int BUILD_ID_BYTES = 20;
 
     /** The name of the ELF note, which directly precedes the build ID. */
     private static final String BUILD_ID_NOTE = "GNU\0";
 
-    /**
-     * The commands that load vmlinux into gdb. The patches under test are untrusted, so gdb may run no embedded script.
-     */
+    /** The patches under test are untrusted, so gdb may run no embedded script. */
     public List<String> gdbCommands() {
         return List.of(
                 "set auto-load no",
@@ -35,12 +28,7 @@ public record DebugInfo(Build kernel, Path directory) {
                 "file " + directory.resolve("vmlinux"));
     }
 
-    /**
-     * Fills {@link #directory} with the second vmlinux, and with the kernel's sources.
-     *
-     * @param objects make's output directory, in which the second vmlinux was linked
-     * @throws Unsupported if its code differs from that of {@link #kernel}
-     */
+    /** @throws Unsupported if its code differs from that of {@link #kernel} */
     void store(Path objects, Snapshot sources) throws IOException {
         if (!sameCode(kernel.imageBytes(), Files.readAllBytes(objects.resolve(Make.IMAGE)))) {
             throw new Unsupported("--gdb: the compiler makes other code with -g, so gdb would show wrong values;"
@@ -59,7 +47,6 @@ public record DebugInfo(Build kernel, Path directory) {
         });
     }
 
-    /** Returns whether two images are equal but for their build IDs. */
     static boolean sameCode(byte[] original, byte[] rebuilt) {
         int firstDifference = Arrays.mismatch(original, rebuilt);
         if (firstDifference < 0) {

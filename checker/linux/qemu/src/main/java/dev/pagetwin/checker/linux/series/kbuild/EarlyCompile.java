@@ -8,18 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/**
- * Shows the user a compile error in a patch series within seconds. Normally pagetwin first builds the <em>base</em>,
- * the tree without the series, and that takes long. So this class compiles just the files that the series changes,
- * before the base is built. {@link KernelBuilder#compileChanged} is the caller.
- */
+/** Shows a compile error in a series within seconds, by compiling its files before the long build of the base. */
 record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
-    /**
-     * Compiles the changed C and assembly files. Does nothing if the base is already built or will build quickly, since
-     * the build of the patched kernel then shows the error soon enough.
-     *
-     * @throws BadInput if the files fail to compile with the series, but compile without it
-     */
+    /** @throws BadInput if the files fail to compile with the series, but compile without it */
     void compileChanged() throws IOException {
         Set<String> sources = seriesWorkspace.versions().changedFiles(series.patched());
         sources.removeIf(path -> !SeriesVersions.isCOrAssembly(path));
@@ -28,8 +19,8 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         }
         Path patchedKernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(patchedKernel), () -> {
-            // Compiling early gains nothing if the base will build quickly. And it is impossible if the base cannot
-            // even generate its headers. The real build of the base will report that error.
+            // Compiling early gains nothing if the base builds quickly. If it cannot generate its headers, its real
+            // build reports that.
             if (baseWillBuildQuickly() || !canGenerateBaseHeaders()) {
                 return;
             }
@@ -44,7 +35,6 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         });
     }
 
-    /** Whether an earlier run has built a tree that differs from the base in only a few C or assembly files. */
     private boolean baseWillBuildQuickly() throws IOException {
         if (!seriesWorkspace.baseObjects().hasCompleteBuild()) {
             return false;
@@ -59,7 +49,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         return compilesInBase(Set.of());
     }
 
-    /** Whether these files compile in the base. With no files, whether the base can generate its headers. */
+    /** With no files, whether the base can generate its headers. */
     private boolean compilesInBase(Set<String> sources) throws IOException {
         try {
             compileOnly(series.base(), sources);
@@ -70,11 +60,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         }
     }
 
-    /**
-     * Compiles some source files. With no files, only builds kbuild's own tools and the generated headers.
-     *
-     * @param version the tree to compile them in: the base, or the patched tree
-     */
+    /** With no files, only builds kbuild's own tools and the generated headers. */
     private void compileOnly(Overlay version, Set<String> sources) throws IOException {
         seriesWorkspace.activateObjectsFor(version);
         KernelJob job = seriesWorkspace.jobFor(version);

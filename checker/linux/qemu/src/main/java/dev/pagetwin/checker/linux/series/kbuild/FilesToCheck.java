@@ -12,27 +12,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Chooses the files that {@link MiddlePatchCheck} compiles after a patch in the middle of a series: the files that the
- * patch may have broken. The <em>final kernel</em>, which has the whole series, is known to build.
- *
- * <p>Suppose that patch 1 renames a function in a header, and only patch 2 updates the caller in {@code mm/rmap.c}.
- * Then patch 1 breaks a file that it does not change. But since the final kernel builds, a later patch must repair the
- * damage, usually in that file. So only the files that this patch or a later one changes are considered.
- *
- * <p>A version of the tree is given as an {@link Overlay}: the files in which it differs from the user's tree.
+ * Chooses the files that a patch in the middle of a series may have broken. The final kernel builds, so a later patch
+ * must repair the damage, usually in the broken file. Hence only the files that this patch or a later one changes are
+ * considered.
  */
 final class FilesToCheck {
-    /** An {@code #include} line. The group is the name of the included file. */
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
-    /** The C file through which a header is tested if no C file includes it directly. It reads most of mm's headers. */
+    /** Tests a header that no C file includes directly. It reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
     private final SeriesVersions versions;
 
     /**
-     * For each included file, one of the kernel's C files that includes it. We do not know the compiler's search path,
-     * so {@code #include "internal.h"} in {@code mm/rmap.c} is entered twice: as written, and as {@code mm/internal.h}.
+     * The compiler's search path is unknown, so {@code #include "internal.h"} in {@code mm/rmap.c} is entered twice: as
+     * written, and as {@code mm/internal.h}.
      */
     private final Map<String, String> includerByFile;
 
@@ -42,7 +36,6 @@ final class FilesToCheck {
         this.includerByFile = findIncluders(versions, finalKernel);
     }
 
-    /** Returns the C and assembly files to compile after the patch at an index. */
     Set<String> sourcesToCompileAfter(int patchIndex) throws IOException {
         Overlay beforePatch = patchIndex == 0 ? versions.series().base() : treeAfter(patchIndex - 1);
         Overlay afterPatch = treeAfter(patchIndex);
@@ -57,9 +50,6 @@ final class FilesToCheck {
         return sourcesThatTest(suspects);
     }
 
-    /**
-     * Returns the files that a patch's edit of a header or build file may break, among those that later patches change.
-     */
     private Set<String> otherFilesAtRisk(String edited, Overlay beforePatch, Overlay afterPatch) throws IOException {
         Set<String> changedLater = changedByLaterPatches(afterPatch);
         // An edit of a build file may break any file.
@@ -77,10 +67,7 @@ final class FilesToCheck {
         return atRisk;
     }
 
-    /**
-     * Returns what to compile in order to test these files. A header is tested through a C file that includes it, and
-     * so is a C file that another C file includes. Build files are dropped.
-     */
+    /** A header or an included C file is tested through a C file that includes it. Build files are dropped. */
     private Set<String> sourcesThatTest(Set<String> paths) {
         Set<String> sources = new TreeSet<>();
         for (String path : paths) {
@@ -97,10 +84,7 @@ final class FilesToCheck {
         return sources;
     }
 
-    /**
-     * Whether compiling these files after the patch at an index would only repeat what the final kernel's build did.
-     * That is so if later patches change neither these files nor anything that they may depend on.
-     */
+    /** True if later patches change neither these files nor anything that they may depend on. */
     boolean areCoveredByFinalKernel(int patchIndex, Set<String> sources) throws IOException {
         return changedByLaterPatches(treeAfter(patchIndex)).stream()
                 .noneMatch(path -> sources.contains(path) || mayAffectOtherFiles(path));
@@ -120,7 +104,6 @@ final class FilesToCheck {
         return versions.changedFiles(afterPatch, finalTree);
     }
 
-    /** Computes {@link #includerByFile}. */
     private static Map<String, String> findIncluders(SeriesVersions versions, Build finalKernel) throws IOException {
         Overlay finalTree = versions.series().patched();
         Map<String, String> includerByFile = new HashMap<>();

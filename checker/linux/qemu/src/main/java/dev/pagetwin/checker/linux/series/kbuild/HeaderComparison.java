@@ -20,28 +20,12 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the object files that a change to headers does not affect, so that {@link HeaderSetBuilder} can reuse them
- * without compiling. An object is reusable if the declarations that its C file really uses are the same before and
- * after the change. Any step that finds a reason against reuse throws {@link MustCompile}, and we record that reason.
- *
- * <p>To save time, a preprocessed C file is compared in two parts:
- *
- * <ol>
- *   <li>The {@link CommonHeaders}, with which most C files start. These exist in a few <em>variants</em>, one for each
- *       set of compiler flags. Each variant is compared only once.
- *   <li>The rest of the file, its <em>own code</em>. It is preprocessed again only if the change may alter it.
- * </ol>
- *
- * <p>A changed declaration can give a new error or warning even if no object uses it. To notice that, a few {@link
- * SampleFiles} are still compiled. If they give an error or a warning, no object is reused.
+ * Finds the objects that a change to headers does not affect: the declarations that their C file uses stay the same. To
+ * save time, each variant of the {@link CommonHeaders} is compared once, and a file's <em>own code</em>, the rest, only
+ * if it may differ. An unused declaration can still give an error or warning, so a few {@link SampleFiles} are
+ * compiled.
  */
 final class HeaderComparison {
-    /**
-     * One variant of the common headers, before and after the change.
-     *
-     * @param macros the macros that differ before and after the change
-     * @param fingerprints hashes of the declarations, by which {@link SampleFiles} sees which of them have changed
-     */
     private record CommonHeadersChange(
             @Nullable TranslationUnit before,
             @Nullable TranslationUnit after,
@@ -57,19 +41,12 @@ final class HeaderComparison {
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
 
-    /** The contents of each reusable object file, by its path. */
     private final Map<String, byte[]> reusableObjects = new TreeMap<>();
-    /** Why each object that is not reusable must be compiled, by its path. */
+    /** Keyed by the object's path. */
     private final Map<String, String> reasons = new TreeMap<>();
 
     private final SampleFiles samples = new SampleFiles();
 
-    /**
-     * Prepares the comparison.
-     *
-     * @param oldPreprocessor has already run on the sources before the change, and holds its output
-     * @param newPreprocessor reads a source tree into which the changed headers have been copied
-     */
     HeaderComparison(Preprocessor oldPreprocessor, Preprocessor newPreprocessor, ChangedHeaders headers) {
         this.oldPreprocessor = oldPreprocessor;
         this.newPreprocessor = newPreprocessor;
@@ -78,10 +55,7 @@ final class HeaderComparison {
         parser = new Preprocessed.Parser(headers::treePath);
     }
 
-    /**
-     * Returns the contents of each object file that needs no compiling, by its path. If the change has moved lines of a
-     * header, the line numbers in these contents are already corrected.
-     */
+    /** Returns the contents of each reusable object by its path, with line numbers corrected for the new headers. */
     Map<String, byte[]> findReusable(List<CompileCommand> commands) throws IOException {
         newPreprocessor.runOnCommonHeaders(commands);
         for (CommonHeaders variant : Preprocessor.variants(commands)) {
@@ -101,18 +75,13 @@ final class HeaderComparison {
         return reusableObjects;
     }
 
-    /** Says for each object that is not reusable why it must be compiled. */
     List<String> reasonsToCompile() {
         return reasons.entrySet().stream()
                 .map(reason -> reason.getKey() + ": " + reason.getValue())
                 .toList();
     }
 
-    /**
-     * Compares one variant of the common headers.
-     *
-     * @throws MustCompile if the change affects every file that uses this variant
-     */
+    /** @throws MustCompile if the change affects every file that uses this variant */
     private CommonHeadersChange compareCommonHeaders(CommonHeaders variant) throws MustCompile {
         PreprocessorOutput old = oldPreprocessor.read(variant);
         Preprocessed oldCode = parse(old);
@@ -126,7 +95,6 @@ final class HeaderComparison {
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
 
-    /** Decides for each of these files, which start with the same headers, whether its object is reusable. */
     private void compareFiles(List<CompileCommand> commands, CommonHeadersChange common) throws IOException {
         List<CompileCommand> outdated = commands.stream()
                 .filter(command -> mayOwnCodeDiffer(command, common))
@@ -146,7 +114,6 @@ final class HeaderComparison {
         }
     }
 
-    /** Whether a file's own code, the part after the common headers, may now give another preprocessor output. */
     private boolean mayOwnCodeDiffer(CompileCommand command, CommonHeadersChange common) {
         ChangedMacros changedMacros = common.macros;
         if (changedMacros == null) {
@@ -161,11 +128,7 @@ final class HeaderComparison {
         }
     }
 
-    /**
-     * Compares a file before and after the change, given its own code, and records its object as reusable.
-     *
-     * @throws MustCompile if the change affects the object
-     */
+    /** @throws MustCompile if the change affects the object */
     private void reuseIfUnaffected(
             CompileCommand command, CommonHeadersChange common, Preprocessed oldCode, Preprocessed newCode)
             throws MustCompile {
@@ -176,7 +139,6 @@ final class HeaderComparison {
         byte[] withNewLineNumbers = movedLines.applyTo(object);
         reusableObjects.put(command.object(), withNewLineNumbers);
 
-        // The file becomes a sample if it has a changed declaration or header that no earlier sample has.
         Set<Long> changedDeclarations = SampleFiles.newFingerprints(common.fingerprints, oldCode, newCode);
         samples.offer(command.commandToShowWarnings(), after.changedHeadersRead(headers), changedDeclarations);
     }
@@ -185,7 +147,7 @@ final class HeaderComparison {
         reasons.put(command.object(), String.valueOf(cause.getMessage()));
     }
 
-    /** Compiles the sample files. If they give an error or a warning, no object is reusable after all. */
+    /** After an error or a warning, no object is reusable. */
     private void compileSamples() throws IOException {
         MakeOutput output = make.runInParallel(samples.commands(), "checking the changed headers");
         if (output.status() != 0 || SampleFiles.hasWarning(output.text())) {
@@ -194,7 +156,6 @@ final class HeaderComparison {
         }
     }
 
-    /** Parses the output after the change. Throws {@link MustCompile} if the preprocessor's warnings have changed. */
     private Preprocessed parseChanged(PreprocessorOutput old, PreprocessorOutput changed) throws MustCompile {
         if (!changed.warnings().equals(old.warnings())) {
             throw new MustCompile("the preprocessor warns");

@@ -11,10 +11,7 @@ import java.util.List;
 
 /** The programs of the host that kbuild runs. pagetwin does not fetch these. */
 public final class HostTools {
-    /**
-     * A script that uses the main tools. Being on PATH is not enough: gcc needs libc's headers, and flex and bison need
-     * m4.
-     */
+    /** Being on PATH is not enough: gcc needs libc's headers, and flex and bison need m4. */
     private static final String TRIAL = """
             printf '#include <stdio.h>\\nint main(void) { return 0; }\\n' >a.c; gcc -pipe a.c; ./a.out
             printf '%%%%\\n' | flex
@@ -26,11 +23,7 @@ public final class HostTools {
 
     private HostTools() {}
 
-    /**
-     * Returns a sandbox that can also run the host's tools, after running {@link #TRIAL} in it.
-     *
-     * @throws BadInput if a tool does not work
-     */
+    /** @throws BadInput if a tool does not work */
     static Sandbox checkAndAddTo(Sandbox sandbox, Path scratch) {
         Sandbox withTools = visibleIn(sandbox);
         Directories.withTemporary(scratch, directory -> {

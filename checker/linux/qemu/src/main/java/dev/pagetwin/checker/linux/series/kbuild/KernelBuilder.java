@@ -24,13 +24,8 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds arm64 kernels from the user's tree and a patch series, without modifying the tree. This is the entry point of
- * the package. {@link SeriesBuilds} does the work, and this class turns its failures into errors for the user.
- *
- * <p>The <em>base</em> is the tree without the series. Kernels are cached by the content of their sources, the config
- * and the compiler. All trees of one Linux release are built in the same directory, the {@link Workspace}. So a build
- * compiles only the files that are affected by the changes since the previous build. No kernel is evicted from the
- * cache until its builder is closed.
+ * Builds arm64 kernels from the user's tree and a series, without modifying the tree. Kernels are cached by their
+ * sources, config and compiler, and none is evicted until its builder is closed.
  */
 public final class KernelBuilder implements AutoCloseable {
     private final Path tree;
@@ -39,14 +34,11 @@ public final class KernelBuilder implements AutoCloseable {
     private final Toolchain tools;
     private final BuildProgress progress;
     private final long cacheLimit = BuildCache.parseLimit(Subprocess.getenv(BuildCache.LIMIT_VARIABLE));
-    /** The cached result of {@link #buildsFor}, for the series of the last call; null before the first call. */
     private @Nullable SeriesBuilds lastSeriesBuilds;
 
     /**
-     * Prepares to build kernels from a tree.
+     * {@code config} is a full config, a fragment for the default config, or null.
      *
-     * @param config a file with a full config, or with a fragment that goes on top of the default config; null for the
-     *     default config
      * @throws BadInput if the config or the cache's limit is malformed
      */
     public KernelBuilder(
@@ -70,8 +62,8 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Compiles the files that a series changes before all other files, so that an error in them shows within seconds.
-     * Does nothing if the patched kernel is cached, or if the base is built already or will build quickly.
+     * Shows an error in the changed files within seconds. Does nothing if the patched kernel is cached, or if the base
+     * is built or will build quickly.
      *
      * @throws BadInput if these files fail to compile with the series, but compile without it
      * @throws Unsupported if the build fails because the host is short of resources
@@ -81,8 +73,6 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Builds {@code version}, which is the series' base or the kernel after one of its patches.
-     *
      * @throws CompileError if the build fails because of an error in the sources
      * @throws BadInput if the build fails because the tree, the config or an installed tool is unusable
      * @throws Unsupported if the build was stopped, or failed because of the host
@@ -92,8 +82,7 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Returns the kernel after the last patch with full debug information, for gdb. Only the C files at or below
-     * {@code paths} get types and variables.
+     * Only the C files at or below {@code paths} get types and variables.
      *
      * @throws BadInput if the kernel has no C file at one of the paths
      * @throws Unsupported if the debug information would change the kernel's code
@@ -103,8 +92,6 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Returns the compiler warnings that the patched kernel has and the base has not.
-     *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
@@ -113,8 +100,7 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Checks that the tree compiles after each patch but the last. Only the syntax of the files that a patch may have
-     * broken is checked; {@link FilesToCheck} explains how they are chosen.
+     * Checks the syntax of the {@link FilesToCheck} after each patch but the last.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host
@@ -126,9 +112,7 @@ public final class KernelBuilder implements AutoCloseable {
         });
     }
 
-    /**
-     * Returns the object that builds a series' kernels. Creating it reads the whole tree, so the last one is reused.
-     */
+    /** Creating one reads the whole tree, so the last one is reused. */
     private SeriesBuilds buildsFor(Series series) throws IOException {
         SeriesBuilds builds = lastSeriesBuilds;
         if (builds == null || !builds.series().equals(series)) {
@@ -150,7 +134,6 @@ public final class KernelBuilder implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Like {@link #translatingErrors}, for work that has no result. */
     private void runTranslatingErrors(Action action) {
         translatingErrors(() -> {
             action.run();
@@ -158,7 +141,6 @@ public final class KernelBuilder implements AutoCloseable {
         });
     }
 
-    /** Runs a task, and turns each failure into one of the exceptions that the public methods document. */
     private <T> T translatingErrors(Task<T> task) {
         try {
             return task.run();
@@ -177,10 +159,7 @@ public final class KernelBuilder implements AutoCloseable {
         }
     }
 
-    /**
-     * Throws {@link Unsupported} after Ctrl-C or on a full disk. Either can make any step of a build fail, so we rule
-     * them out before we blame the user's input.
-     */
+    /** Ctrl-C or a full disk can make any step fail, so rule them out before blaming the user's input. */
     private void requireWorkingHost() {
         progress.checkStop();
         Optional<String> shortage = DiskSpace.shortage(cache.root());
@@ -189,7 +168,7 @@ public final class KernelBuilder implements AutoCloseable {
         }
     }
 
-    /** Evicts old entries until the cache is within its limit. This builder's kernels and workspace stay. */
+    /** Trims the cache. This builder's kernels and workspace stay. */
     @Override
     public void close() {
         try (cache) {

@@ -14,19 +14,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a kernel in the quickest way that is safe, and stores it in the cache. The ways are:
- *
- * <ul>
- *   <li>a <em>relink</em>, which only compiles the edited files and links. It is used if just a few ordinary C files
- *       have changed since the last kernel;
- *   <li>otherwise a <em>whole make</em>, which walks all Makefiles. It starts with the files that are likely to have an
- *       error.
- * </ul>
- *
- * <p>The caller, {@link SeriesBuilds}, has locked the workspace (the build directory). It has also chosen the
- * workspace's <em>active set</em>: the object files of an earlier build, from which make starts. A {@link KernelJob}
- * describes the kernel to build. That is either the <em>base</em>, the tree without the patch series, or the tree after
- * a patch.
+ * Builds a kernel in the quickest safe way, and caches it: by a <em>relink</em> if just a few ordinary C files have
+ * changed, or else by a <em>whole make</em>. The caller has locked the workspace and chosen its active set.
  */
 final class KernelCompiler {
     /** A change of at most this many files counts as small, and is built with shortcuts such as a relink. */
@@ -40,7 +29,7 @@ final class KernelCompiler {
     private final Toolchain tools;
     private final BuildProgress progress;
 
-    /** The error with which the base failed to compile, if it did. The series may still fix it. */
+    /** The series may still fix it. */
     private @Nullable CompileError errorInBase;
 
     KernelCompiler(SeriesWorkspace seriesWorkspace, Toolchain tools, BuildProgress progress) {
@@ -50,12 +39,11 @@ final class KernelCompiler {
         this.progress = progress;
     }
 
-    /** Whether an earlier call of {@link #compile} has found that the base does not compile. */
     boolean isBaseBroken() {
         return errorInBase != null;
     }
 
-    /** Builds a job's kernel and caches it. Returns the number of files compiled. */
+    /** Returns the number of files compiled. */
     int compile(KernelJob job) throws IOException {
         try {
             boolean lastBuildCompleted = workspace.activeSet().hasCompleteBuild();
@@ -92,10 +80,6 @@ final class KernelCompiler {
         }
     }
 
-    /**
-     * Whether a relink can replace a whole make. Only a few files may have been edited, and each must be either an
-     * ordinary C file of the kernel, or unused.
-     */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {
             return false;
@@ -105,12 +89,10 @@ final class KernelCompiler {
         return others.isEmpty() || areUnused(others);
     }
 
-    /** Whether a C file has an object, and is known not to be part of any program that the build itself runs. */
     private boolean isOrdinaryCFile(String path) {
         return SeriesVersions.isOnlyKernelCode(path) && hasObject(path);
     }
 
-    /** Whether all these files are C files that the config leaves out, and that no other file includes. */
     private boolean areUnused(Set<String> paths) throws IOException {
         if (!paths.stream().allMatch(this::isLeftOutByConfig)) {
             return false;
@@ -120,15 +102,12 @@ final class KernelCompiler {
         return Collections.disjoint(paths, readByCompiler);
     }
 
-    /** Whether a path is a C file of the kernel from which no object was compiled. */
     private boolean isLeftOutByConfig(String path) {
         return KERNEL_C_FILE.matcher(path).matches() && !hasObject(path);
     }
 
     /**
-     * Builds the Image with a whole make, and returns the number of files compiled. Normally a first pass compiles the
-     * {@link #likelyBrokenFiles}, so that an error shows early. That pass is skipped if we know that the changed
-     * headers affect only a few objects.
+     * Returns the number of files compiled. The {@link #likelyBrokenFiles} come first, so that an error shows early.
      */
     private int buildImage(KernelJob job, Make make) throws IOException {
         List<String> affected = objectsAffectedByHeaders();
@@ -136,25 +115,12 @@ final class KernelCompiler {
         return areFewKnownToBeAffected ? make.buildImageInOnePass(affected) : make.buildImage(likelyBrokenFiles(job));
     }
 
-    /**
-     * Returns the objects that the comparison of headers found not reusable, as paths without {@code .o}. The result is
-     * empty if {@link HeaderSetBuilder} has not analysed the headers.
-     */
     private List<String> objectsAffectedByHeaders() throws IOException {
-        // The analysis has stored a line for each object. From "mm/rmap.o: the preprocessor warns", we take "mm/rmap".
+        // From the line "mm/rmap.o: the preprocessor warns", take "mm/rmap".
         String objectsWithReasons = workspace.activeSet().get(State.REASONS);
         return objectsWithReasons.lines().map(line -> line.split("\\.o: ")[0]).toList();
     }
 
-    /**
-     * Returns the files that are most likely to have an error:
-     *
-     * <ul>
-     *   <li>the C files that the job's patches change;
-     *   <li>if the base has failed to compile, the files in which it failed;
-     *   <li>otherwise, if the job is the base, some of the files that were edited since the base was last built.
-     * </ul>
-     */
     private Set<String> likelyBrokenFiles(KernelJob job) {
         Set<String> suspects = new TreeSet<>(job.changedCFiles());
         CompileError broken = errorInBase;
@@ -169,7 +135,6 @@ final class KernelCompiler {
         return suspects;
     }
 
-    /** Whether a path is a C or assembly file, and the active set has its object file. */
     boolean hasObject(String path) {
         String object = path.replaceFirst("[cS]$", "o");
         return SeriesVersions.isCOrAssembly(path)

@@ -14,29 +14,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extracts the {@link Layout} of the kernel that was just built: the addresses of variables and the offsets of fields,
- * with which pagetwin's QEMU plugin reads the kernel's data. The shell script {@code layout}, a resource of this
- * package, takes the addresses from System.map, and gets the other values by compiling {@code layout.c} against the
- * kernel's headers. The script runs in a sandbox.
+ * Extracts the {@link Layout} of the kernel just built, with the script {@code layout}: addresses from System.map, and
+ * the other values by compiling {@code layout.c} against the kernel's headers.
  */
 record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
-    /** Returns the script and the C file that it compiles. They are part of a kernel's cache key. */
+    /** Part of a kernel's cache key. */
     static String sourceText() {
         return Make.resource("layout") + Make.resource("layout.c");
     }
 
-    /**
-     * Runs the script, and returns the text of the layout.
-     *
-     * @throws Unsupported if the script was interrupted, since its output would lack values
-     */
+    /** @throws Unsupported if the script was interrupted, since its output would lack values */
     String run() throws IOException {
-        // Leave a marker in the build directory while the script runs. If we are killed, the next run sees it and
-        // cleans up.
+        // If we are killed, the next run sees the marker and cleans up.
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
-        // The script caches its values in this file. They become stale when the kernel's headers or config change. So
-        // the file is put into a directory that is deleted before each make that walks all Makefiles.
+        // The script's cache goes stale with the headers or the config, so it lives in a directory that each whole make
+        // deletes.
         Path scriptCache =
                 Files.createDirectories(workspace.recordedSubMakes()).resolve("layout-" + Digest.of(sourceText()));
         // The prefix makes the script hold a file lock. If pagetwin is killed and the script lives on, the next build
@@ -63,7 +56,6 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .inDirectory(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));
-        // finish() throws if the script was interrupted. Otherwise it releases the lock, and removes the marker.
         make.runner().finish(new MakeOutput(result.err(), result.code()), recovery);
         return result.out();
     }

@@ -13,15 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The output and exit status of one run of make on a kernel. Paths in the text are relative to the source tree. This
- * class tells which files were compiled. It also tells whether a failure is due to the sources or to the
- * <em>host</em>, the machine that runs the build.
- *
- * <p>A failed make need not be an error. pagetwin can tell its compiler wrapper, the script {@code cached-headers}, to
- * skip a file or only to parse it. The script then fails on purpose, with a special exit status.
+ * The output and exit status of one make, with paths relative to the tree. A failure need not be an error:
+ * {@code cached-headers} fails on purpose for a file that it skips or only parses.
  */
 record MakeOutput(String text, int status) {
-    /** The exit status of the compiler after an error in the source. */
     static final int FAILED = 1;
 
     /** The exit status of {@code cached-headers} for a file that it only parsed, and that has no error. */
@@ -32,14 +27,12 @@ record MakeOutput(String text, int status) {
     /** A process that a signal has ended has this status plus the signal's number. */
     private static final int KILLED_BY_SIGNAL = 128;
 
-    /** kbuild's line for an object, such as {@code CC mm/rmap.o}. The group is the path without the suffix. */
     private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
-    /** The lines that are left out when we show an error. */
     private static final Pattern CHATTER = Pattern.compile(String.join(
             "|",
             "  [A-Z][A-Z0-9_]+ +\\S+", // progress: "  CC  mm/rmap.o"
-            "#.*", // a comment
-            "", // an empty line
+            "#.*",
+            "",
             "make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)")); // make's summaries
 
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
@@ -61,28 +54,26 @@ record MakeOutput(String text, int status) {
     /** Rules out a line of source code that gcc quotes, such as {@code 12 | int x;}, which may contain any text. */
     private static final String NOT_QUOTED_SOURCE = "(?![ \\d]*\\|)";
 
-    /** A line that has one of the {@link #HOST_PROBLEMS}, or that comes from the sandbox, bubblewrap. */
     private static final Pattern HOST_ERROR =
             Pattern.compile("(?m)^(bwrap: |" + NOT_QUOTED_SOURCE + ".*(" + HOST_PROBLEMS + ")).*");
 
-    /** The number of lines after which no further error is shown. An error in a header repeats in every file. */
+    /** After this many lines, no further error is shown: an error in a header repeats in every file. */
     private static final int ENOUGH_LINES = 40;
 
-    /** How many lines before the first error are shown. There, gcc names the function and the chain of includes. */
+    /** Before the first error, gcc names the function and the chain of includes. */
     private static final int CONTEXT_LINES = 10;
 
-    /** Returns the objects that make has started to compile, as paths without the suffix, such as {@code mm/rmap}. */
+    /** Returns paths without the suffix, such as {@code mm/rmap}. */
     List<String> startedObjects() {
         return groups(STARTED);
     }
 
-    /** Returns the objects whose compiler exited with the status {@code code}, as paths without the suffix. */
+    /** Returns paths without the suffix. */
     List<String> objectsWithExitStatus(int code) {
         // The line is like "make[3]: *** [scripts/Makefile.build:229: mm/rmap.o] Error 1".
         return groups(Pattern.compile("(?m)^make.*[ \\[](\\S+)\\.o] Error " + code + "$"));
     }
 
-    /** Returns group 1 of each match in the text. */
     private List<String> groups(Pattern pattern) {
         return pattern.matcher(text)
                 .results()
@@ -90,7 +81,7 @@ record MakeOutput(String text, int status) {
                 .toList();
     }
 
-    /** Returns whether make had a real error. The deliberate failures for skipped or only parsed files do not count. */
+    /** The deliberate failures for skipped or only parsed files do not count. */
     boolean hasError() {
         if (status == 0) {
             return false;
@@ -104,18 +95,11 @@ record MakeOutput(String text, int status) {
         return failedOnHost() || SOURCE_ERROR.matcher(text).find();
     }
 
-    /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */
     boolean failedOnHost() {
         return status > KILLED_BY_SIGNAL
                 || (status != 0 && HOST_ERROR.matcher(text).find());
     }
 
-    /**
-     * Returns the exception for this failed make: {@link Unsupported} if the host is to blame, and otherwise a
-     * {@link CompileError}.
-     *
-     * @param log the file in which the user finds the whole output
-     */
     RuntimeException toException(Path log) {
         if (failedOnHost()) {
             Matcher host = HOST_ERROR.matcher(text);
@@ -133,10 +117,6 @@ record MakeOutput(String text, int status) {
         return new CompileError(reason, log, errorLines(), sources);
     }
 
-    /**
-     * Returns the lines to show: they start a few lines before the first error. After {@link #ENOUGH_LINES} lines, they
-     * end where the next error begins.
-     */
     private List<String> errorLines() {
         List<String> lines =
                 text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();

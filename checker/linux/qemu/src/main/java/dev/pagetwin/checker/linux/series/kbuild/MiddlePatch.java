@@ -17,12 +17,10 @@ public record MiddlePatch(int number, Status status, int files, List<String> out
         UNTESTED
     }
 
-    /** Returns the form in which the cache keeps this result. */
     String text() {
         return status + "\n" + files + "\n" + String.join("\n", output);
     }
 
-    /** Reads a result from the cache; the inverse of {@link #text}. */
     static MiddlePatch parse(int number, String text) {
         List<String> lines = text.lines().toList();
         return new MiddlePatch(

@@ -12,34 +12,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks that the kernel compiles after each patch of a series but the last, as {@code git bisect} needs. {@link
- * KernelBuilder#middlePatches} is the caller. The <em>base</em>, the tree without the series, and the <em>patched</em>
- * kernel, with the whole series, are already built. To be quick, this class builds no further kernel. For each patch:
- *
- * <ol>
- *   <li>{@link FilesToCheck} chooses the files that the patch may have broken.
- *   <li>The patch passes at once if later patches change neither these files nor anything that they may depend on. The
- *       build of the patched kernel has then covered them.
- *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
- * </ol>
+ * Checks that the kernel compiles after each patch but the last, as {@code git bisect} needs. To be quick, it only
+ * checks the syntax of the {@link FilesToCheck}.
  */
 record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, BuildCache cache) {
-    /**
-     * The check of one patch.
-     *
-     * @param sources the files to check after the patch
-     * @param resultFile where the cache keeps the result
-     */
     private record PlannedCheck(int patchIndex, Set<String> sources, Path resultFile) {
         boolean isDone() {
             return Files.exists(resultFile);
         }
     }
 
-    /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<PlannedCheck> plan = planChecks(base, patched);
-        // Unless all results are cached, run the missing checks on a throwaway copy of the base's object files.
         workspace.runOnScratchObjects(() -> plan.stream().allMatch(PlannedCheck::isDone), () -> runMissingChecks(plan));
         List<MiddlePatch> results = new ArrayList<>();
         for (PlannedCheck check : plan) {
@@ -48,10 +32,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, Buil
         return results;
     }
 
-    /**
-     * Plans a check for each patch but the last. A check may be unnecessary, because the build of the patched kernel
-     * has compiled the same files with the same inputs. That check is recorded as passed at once.
-     */
+    /** A check passes at once if the patched kernel's build has compiled the same files with the same inputs. */
     private List<PlannedCheck> planChecks(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = versions.series().patches();
         if (patches.size() <= 1) {
@@ -59,8 +40,8 @@ record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, Buil
         }
         FilesToCheck filesToCheck = new FilesToCheck(versions, patched);
         List<PlannedCheck> plan = new ArrayList<>();
-        // The cache key of each check includes the key of the check before it. The checks run one after the other in
-        // the same build directory, so the Makefiles of an earlier patch can influence the result of a later check.
+        // Each key includes the one before: the checks share a build directory, so an earlier patch's Makefiles can
+        // influence a later result.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
             Set<String> sources = filesToCheck.sourcesToCompileAfter(patchIndex);
@@ -90,7 +71,6 @@ record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, Buil
         }
     }
 
-    /** Puts the tree after the patch at an index into the build directory, and checks the syntax of some files. */
     private MiddlePatch checkPatch(int patchIndex, Set<String> sources) throws IOException {
         List<Series.Patch> patches = versions.series().patches();
         int number = patchIndex + 1;

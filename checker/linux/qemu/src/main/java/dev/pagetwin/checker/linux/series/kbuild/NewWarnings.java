@@ -10,17 +10,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Finds the compiler warnings that a series introduces, for {@link KernelBuilder#newWarnings}. The warnings of the
- * patched kernel are compared with those of the base, the kernel without the series.
- */
+/** Finds the compiler warnings that the patched kernel has and the base has not. */
 record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
-    /** Returns the warnings that the patched kernel has and the base does not have. */
     List<Warning> find(Build base, Build patched) throws IOException {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
-        // Collect the C files that seem to have a new warning, and that the base compiles too. A warning names the
-        // object file that was being compiled.
         Set<String> sources = new TreeSet<>();
         Warning.added(before, after)
                 .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
@@ -36,7 +30,6 @@ record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
         return Warning.added(before, after);
     }
 
-    /** Compiles some files of the base without the precompiled header, and returns their warnings. */
     private String warningsOfBase(Set<String> sources) throws IOException {
         Make make = workspace.configure(workspace.baseJob(), sources).make();
         try {

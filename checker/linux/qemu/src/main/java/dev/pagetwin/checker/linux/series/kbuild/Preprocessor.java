@@ -18,23 +18,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs {@code gcc -E} on kernel sources, and caches the output. {@link HeaderComparison} compares the output from
- * before and after a change to headers, to find the object files that need not be compiled again.
+ * Runs {@code gcc -E}, and caches the output. The common headers would be most of each file's output. So each
+ * <em>variant</em> of them, one for each set of options, is preprocessed once, and the C files get only its macros.
  *
- * <p>Most C files start with the same large set of headers, which would be most of each file's output. What these
- * headers expand to depends on the compiler options. A <em>variant</em> is the headers with one set of options, given
- * as a {@link CommonHeaders}. Many files share a variant, so the work has two steps:
- *
- * <ol>
- *   <li>{@link #runOnCommonHeaders} preprocesses each variant, and caches its code and its macro definitions.
- *   <li>{@link #runOnSources} preprocesses each C file with only those macro definitions in place of the common
- *       headers. The file's output then lacks the code of the common headers.
- * </ol>
- *
- * @param make runs the shell commands, in make's output directory
- * @param directory the cache. Each run of gcc has a key, and leaves its output in {@code KEY.i} and its messages in
- *     {@code KEY.err}. gcc is not run if {@code KEY.i} exists
- * @param versionKey identifies the kernel sources and the config, and is part of each variant's key
+ * @param directory the cache, with gcc's output in {@code KEY.i} and its messages in {@code KEY.err}
+ * @param versionKey identifies the kernel's sources and config
  */
 record Preprocessor(Make make, Path directory, String versionKey) {
     /** Where gcc writes, relative to make's output directory. Complete files are then moved into the cache. */
@@ -48,20 +36,17 @@ record Preprocessor(Make make, Path directory, String versionKey) {
 
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
-    /** The output of gcc. The file name and line number are stripped from each warning. */
+    /** The file name and line number are stripped from each warning. */
     record PreprocessorOutput(String code, List<String> warnings) {}
 
-    /** Returns the key under which a variant's code is cached. */
     private String codeKey(CommonHeaders common) {
         return Digest.of(versionKey, common.toString());
     }
 
-    /** Returns the key under which a variant's macro definitions are cached. */
     private String macrosKey(CommonHeaders common) {
         return codeKey(common) + ".macros";
     }
 
-    /** Returns the distinct variants of the common headers that these commands use. */
     static List<CommonHeaders> variants(List<CompileCommand> commands) {
         return commands.stream()
                 .flatMap(command -> Stream.ofNullable(command.common()))
@@ -69,7 +54,6 @@ record Preprocessor(Make make, Path directory, String versionKey) {
                 .toList();
     }
 
-    /** Preprocesses the common headers that these commands use. */
     void runOnCommonHeaders(List<CompileCommand> commands) throws IOException {
         List<String> shellCommands = new ArrayList<>();
         for (CommonHeaders common : variants(commands)) {
@@ -81,7 +65,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         runAndCacheOutputs(shellCommands, "reading the common headers");
     }
 
-    /** Preprocesses the C file of each command. Call {@link #runOnCommonHeaders} first. */
+    /** Call {@link #runOnCommonHeaders} first. */
     void runOnSources(List<CompileCommand> commands) throws IOException {
         List<CompileCommand> uncached = commands.stream()
                 .filter(command -> !Files.exists(cachedOutput(command.key())))
@@ -94,7 +78,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         runAndCacheOutputs(shellCommands, "finding the users of the changed headers");
     }
 
-    /** Turns the macro definitions of each variant into a precompiled header, which gcc loads quickly. */
+    /** gcc loads a precompiled header quickly. */
     private void precompileMacros(List<CommonHeaders> variants) throws IOException {
         List<String> shellCommands = new ArrayList<>();
         for (CommonHeaders common : variants) {
@@ -109,7 +93,6 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         make.runInParallel(shellCommands, "reading the common headers");
     }
 
-    /** Returns the gcc command for a C file, changed to include only the macros of its common headers. */
     private static String withMacrosInsteadOfCommonHeaders(CompileCommand command) {
         CommonHeaders common = command.common();
         if (common == null) {
@@ -121,15 +104,12 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         return common.compiler() + includeMacros + " " + command.arguments();
     }
 
-    /**
-     * Returns the name of the header with a variant's macros. The name appears in gcc's output, which is compared
-     * before and after a change to headers. So the name must not depend on the version of the sources.
-     */
+    /** The name appears in the output that is compared, so it must not depend on the version of the sources. */
     private static String macroHeader(CommonHeaders common) {
         return Digest.of(common.toString()) + ".h";
     }
 
-    /** Adds the shell command that preprocesses one file, unless its output is cached. A failure leaves no output. */
+    /** A failure leaves no output. */
     private void addUnlessCached(List<String> shellCommands, String command, String key) {
         if (!Files.exists(cachedOutput(key))) {
             String stem = UNFINISHED + key;
@@ -140,10 +120,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     }
 
     /**
-     * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files are moved first,
-     * so that even after an interruption each cached {@code .i} file has its {@code .err} file.
-     *
-     * @param phase the text to show in the progress report
+     * The {@code .err} files are moved first, so that even after an interruption each cached {@code .i} file has one.
      */
     private void runAndCacheOutputs(List<String> shellCommands, String phase) throws IOException {
         Path unfinishedDirectory = createUnfinishedDirectory();
@@ -167,7 +144,6 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         return directory.resolve(key + ".i");
     }
 
-    /** Deletes all cached outputs, except those for these commands and their common headers. */
     void keepOnly(List<CompileCommand> commands) throws IOException {
         Set<String> keys = new HashSet<>();
         commands.forEach(command -> keys.add(command.key()));
@@ -187,22 +163,18 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         return Directories.name(file).split("\\.")[0];
     }
 
-    /** Returns the preprocessed code of a command's C file. */
     PreprocessorOutput read(CompileCommand command) throws MustCompile {
         return read(command.key());
     }
 
-    /** Returns the preprocessed code of a variant. */
     PreprocessorOutput read(CommonHeaders common) throws MustCompile {
         return read(codeKey(common));
     }
 
-    /** Returns the definitions of all macros at the end of a variant. */
     String readMacros(CommonHeaders common) throws MustCompile {
         return read(macrosKey(common)).code();
     }
 
-    /** Reads a cached output. If gcc gave none, throws {@link MustCompile}: the object file cannot be reused. */
     private PreprocessorOutput read(String key) throws MustCompile {
         // The length is 0 if the file is missing, or if a crash of the host has left it empty.
         if (cachedOutput(key).toFile().length() == 0) {

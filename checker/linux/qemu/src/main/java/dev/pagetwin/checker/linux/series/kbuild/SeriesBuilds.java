@@ -17,26 +17,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Builds the kernels of one patch series, for {@link KernelBuilder}. A <em>version</em> is either the base (the tree
- * without the series) or the tree after one of the patches. It is given as an {@link Overlay}: the files in which it
- * differs from the user's tree. All versions are built in one directory of the cache, the <em>workspace</em>. To build
- * a version:
- *
- * <ol>
- *   <li>Look for its kernel in the cache, under the key of its {@link KernelJob}. If it is there, we are done.
- *   <li>Lock the workspace, and <em>activate</em> the object files from which make starts: move them to make's output
- *       directory. A patched version starts from a copy of the base's objects, so the base is built first.
- *   <li>Let {@link KernelCompiler} compile what is out of date, and store the kernel in the cache.
- * </ol>
- *
- * <p>This class decides what to build. {@link SeriesWorkspace} puts a version into the workspace, and {@link Workspace}
- * only knows the workspace's files and directories.
+ * Builds the kernels of one series. A <em>version</em> is the base or the tree after a patch. A patched version starts
+ * from a copy of the base's objects, so the base is built first.
  */
 final class SeriesBuilds {
-    /** The start of the top Makefile. The groups are the two numbers of the release, such as 6 and 12. */
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
-    /** Linux 6.1 is the oldest release that is supported. */
     private static final Pattern RELEASE_BEFORE_6_1 = Pattern.compile("[0-5]\\..*|6\\.0");
 
     private final BuildCache cache;
@@ -68,24 +54,20 @@ final class SeriesBuilds {
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
     }
 
-    /** Returns the files of the user's tree as they are on disk. The cache remembers their digests between runs. */
     private static Snapshot readTree(Path tree, BuildCache cache, BuildProgress progress) throws IOException {
         Path rememberedDigests = cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString()));
         return new Snapshot(tree, rememberedDigests, progress);
     }
 
     /**
-     * Returns what a cached kernel depends on, besides its sources and the input for Kconfig. The cache stores more
-     * than the kernel: its struct layouts, which depend on the script that extracts them, and remarks about its config,
-     * which depend on what the user asked for.
+     * The cache also stores a kernel's struct layouts and the notes on its config, so their inputs are part of its key.
      */
     private static String otherKeyInputs(String toolsDigest, ConfigRequest config) throws IOException {
         return toolsDigest + LayoutScript.sourceText() + config.userValues();
     }
 
-    /** Returns a digest of the compiler, linker, options and wrapper scripts. Objects are reused only with the same. */
+    /** Objects are reused only with the same tools, options and wrapper scripts. */
     private static String digestOfTools(Toolchain tools, BuildCache cache) throws IOException {
-        // The linker is asked for its version in an empty directory.
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
         return Digest.of(
                 Make.variablesAndScripts(),
@@ -117,16 +99,14 @@ final class SeriesBuilds {
         return series;
     }
 
-    /** Returns the workspace of this series, for the checks that compile single files and build no kernel. */
     SeriesWorkspace seriesWorkspace() {
         return seriesWorkspace;
     }
 
-    /** Returns the kernel of a version, from the cache if possible. */
     Build build(Overlay version) throws IOException {
         KernelJob job = seriesWorkspace.jobFor(version);
         Path kernel = seriesWorkspace.kernelDirectory(job);
-        // The lambda stores its count here. The count stays 0 if the kernel comes from the cache.
+        // Stays 0 if the kernel comes from the cache.
         AtomicInteger compiledFiles = new AtomicInteger();
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), () -> {
             buildBaseIfNeededFor(version);
@@ -136,11 +116,7 @@ final class SeriesBuilds {
         return CachedKernel.read(kernel, compiledFiles.get());
     }
 
-    /**
-     * Returns the patched kernel with full debug information for the C files below {@code paths}. These files are
-     * compiled again, and the kernel is relinked. That happens on a throwaway copy of the objects, so that no later
-     * kernel is affected.
-     */
+    /** Works on a throwaway copy of the objects, so that no later kernel is affected. */
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
         KernelJob job = seriesWorkspace.jobFor(series.patched());
@@ -152,7 +128,6 @@ final class SeriesBuilds {
         return info;
     }
 
-    /** Compiles some files of the patched kernel again, and stores the new vmlinux and the sources in {@code info}. */
     private void buildDebugInfo(KernelJob job, List<String> files, DebugInfo info) throws IOException {
         buildBaseIfNeededFor(series.patched());
         seriesWorkspace.activateObjectsFor(series.patched());
@@ -168,11 +143,7 @@ final class SeriesBuilds {
         info.store(workspace.objects(), job.sources());
     }
 
-    /**
-     * Returns the kernel's C files that lie at or below any of these paths.
-     *
-     * @throws BadInput if one of the paths has no such file
-     */
+    /** @throws BadInput if one of the paths has no such file */
     private static List<String> findCFiles(Build kernel, List<Path> paths) throws IOException {
         List<String> files = kernel.inputs().stream()
                 .filter(file -> file.endsWith(".c") && paths.stream().anyMatch(Path.of(file)::startsWith))
@@ -187,7 +158,6 @@ final class SeriesBuilds {
         return files;
     }
 
-    /** Brings the base's objects up to date if {@code version} is a patched version, which starts from a copy. */
     private void buildBaseIfNeededFor(Overlay version) throws IOException {
         if (version.equals(series.base()) || compiler.isBaseBroken() || seriesWorkspace.hasBaseObjects()) {
             return;

@@ -17,25 +17,12 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * The versions of a patch series: how they differ, how each is built, and under which key its kernel is cached. A
- * <em>version</em> is the <em>base</em> (the tree without the series) or the tree after one of the patches. It is given
- * as an {@link Overlay}: the files in which it differs from the user's tree on disk.
- *
- * <p><em>Host code</em> is code that runs on the build machine during a build, such as Makefiles, scripts and helper
- * programs. A series is untrusted, and by changing host code it can tamper with any object file. So the host code is
- * part of the cache key.
- *
- * @param tree the directory of the user's tree
- * @param release the release of Linux, such as {@code 6.12}
- * @param userFiles the files of the user's tree, without any overlay
- * @param otherKeyInputs whatever else affects the built kernel and so belongs in the cache key, such as the compiler
+ * The versions of a series, and their cache keys. <em>Host code</em> runs on the build machine, as Makefiles and
+ * scripts do. With it, an untrusted series can tamper with any object file, so it is part of the key.
  */
 record SeriesVersions(
         Path tree, Snapshot userFiles, String release, Series series, ConfigRequest config, String otherKeyInputs) {
-    /**
-     * Matches the C files that are known not to be host code, such as those in {@code mm/}. All other files, including
-     * all headers, count as host code, since a helper program may use them.
-     */
+    /** All other files, including all headers, count as host code, since a helper program may use them. */
     private static final Pattern NEVER_RUN_ON_HOST =
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
                     + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
@@ -44,15 +31,10 @@ record SeriesVersions(
     private static final String NO_HOST_CODE_DIGEST = "";
 
     /**
-     * The description of one version's build.
+     * One version's build. Versions with the same {@code key} give the same kernel.
      *
-     * @param sources its source files
-     * @param config the options to request from Kconfig
-     * @param changedCFiles the C files in which it differs from the base. They are compiled exactly as kbuild asks,
-     *     while other files may get a precompiled header (PCH)
-     * @param addedOptions the bool and tristate options that it adds to Kconfig, which are switched on if possible
-     * @param name a description for the user
-     * @param key the cache key. Versions with the same key give the same kernel
+     * @param changedCFiles these are compiled exactly as kbuild asks, without a precompiled header (PCH)
+     * @param addedOptions the options that it adds to Kconfig, which are switched on if possible
      */
     record KernelJob(
             Snapshot sources,
@@ -70,20 +52,15 @@ record SeriesVersions(
         return paths;
     }
 
-    /** Whether a file is known not to be host code: it is only compiled into the kernel. */
     static boolean isOnlyKernelCode(String path) {
         return NEVER_RUN_ON_HOST.matcher(path).matches();
     }
 
-    /** Whether a path is a C or assembly file, and not a header or a build file. */
     static boolean isCOrAssembly(String path) {
         return path.endsWith(".c") || path.endsWith(".S");
     }
 
-    /**
-     * Returns a digest of all host code of the series: of the whole base, and of the host code that each patch changes.
-     * Two series may share object files only if this digest is the same.
-     */
+    /** Two series may share object files only if this digest is the same. */
     String hostCodeDigest(KernelJob base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
@@ -92,7 +69,6 @@ record SeriesVersions(
         return Digest.of(parts.toString());
     }
 
-    /** Returns a digest of each file of host code in which a version differs from the base. */
     List<String> changedHostFileDigests(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
         for (String path : changedFiles(version)) {
@@ -104,12 +80,10 @@ record SeriesVersions(
         return digests;
     }
 
-    /** The files in which a version differs from the base. */
     Set<String> changedFiles(Overlay version) throws IOException {
         return changedFiles(series.base(), version);
     }
 
-    /** Returns the files in which two versions differ. */
     Set<String> changedFiles(Overlay from, Overlay version) throws IOException {
         Set<String> changed = new TreeSet<>();
         for (String path : pathsInOverlays()) {
@@ -120,12 +94,10 @@ record SeriesVersions(
         return changed;
     }
 
-    /** Returns the job that builds the base. */
     KernelJob jobForBase() throws IOException {
         return newJob(series.base(), NO_HOST_CODE_DIGEST, jobName(""));
     }
 
-    /** Returns the job that builds the tree after a patch, given the series' {@link #hostCodeDigest}. */
     KernelJob jobFor(Overlay version, String hostCodeDigest) throws IOException {
         return newJob(version, hostCodeDigest, jobName(" with " + series.description()));
     }
@@ -153,7 +125,6 @@ record SeriesVersions(
         return Kconfig.read(tree, version, pathsInOverlays());
     }
 
-    /** Describes a kernel for the user. {@code withSeries} names the series, and is empty for the base. */
     private String jobName(String withSeries) {
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();

@@ -15,15 +15,8 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The sources of one version of the kernel. They are the user's tree without its build products, plus an {@link
- * Overlay}, which holds the files in which the version differs from that tree. The digest of a snapshot is the main
- * part of a kernel's cache key. The user's tree is never written.
- *
- * <p>The constructor lists the files of the tree on disk, and gives a snapshot with an empty overlay. {@link
- * #withOverlay} derives the snapshots of all versions from that first snapshot, so the tree is listed only once.
- *
- * <p>The listing has a <em>stamp</em> for each file: its inode number, size and ctime. A file whose stamp is unchanged
- * is taken to have the same contents, and is not hashed again.
+ * The sources of one version: the user's tree, which is never written, without its build products, plus an
+ * {@link Overlay}. A file whose <em>stamp</em> (inode number, size and ctime) is unchanged is not hashed again.
  */
 public final class Snapshot {
 
@@ -35,16 +28,11 @@ public final class Snapshot {
     private final TreeListing listing;
     private final TreeDigests digestsOnDisk;
 
-    /** The snapshot without an overlay, from which this snapshot was derived. Null in that first snapshot itself. */
+    /** The snapshot without an overlay; null in that one itself. */
     private final @Nullable Snapshot disk;
-    /** The cached result of {@link #digestByPath()}. */
+
     private @Nullable SortedMap<String, String> digestByPath;
 
-    /**
-     * Lists a tree's files, to make the snapshot of the tree as it is on disk.
-     *
-     * @param index a directory that remembers this tree's digests between runs
-     */
     Snapshot(Path tree, Path index, BuildProgress progress) throws IOException {
         this.tree = tree;
         this.overlay = Overlay.NONE;
@@ -63,7 +51,6 @@ public final class Snapshot {
         this.disk = disk;
     }
 
-    /** Returns a snapshot of the same tree, with {@code other} in place of this snapshot's overlay. */
     Snapshot withOverlay(Overlay other) {
         Snapshot treeOnDisk = disk == null ? this : disk;
         return new Snapshot(treeOnDisk, other);
@@ -73,7 +60,6 @@ public final class Snapshot {
     String digest() throws IOException {
         // The result is cached for each listing and overlay, so an unchanged tree needs no digests of single files.
         Path cacheFile = index.resolve(Digest.of(listing.digest(), overlay.toString()));
-        // A missing file reads as the empty string.
         String digest = StateFiles.read(cacheFile);
         if (digest.isEmpty()) {
             digest = Digest.of(digestByPath().toString());
@@ -82,7 +68,7 @@ public final class Snapshot {
         return digest;
     }
 
-    /** Returns the digest of each source file, by path. A digest covers the file's type and its contents. */
+    /** A digest covers the file's type and its contents. */
     SortedMap<String, String> digestByPath() throws IOException {
         if (digestByPath != null) {
             return digestByPath;
@@ -115,7 +101,6 @@ public final class Snapshot {
         return entry;
     }
 
-    /** Whether a file of the tree still has the stamp that it had when the tree was listed. */
     boolean hasListedStamp(String path) {
         return listing.hasListedStamp(path);
     }

@@ -22,18 +22,9 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Updates the private copy of the kernel sources in a build directory (a {@link Workspace}) to the version that is
- * about to be built. The files are real copies. With hard links, the user's edits would reach a running build.
- *
- * <p>A workspace has only one copy of the sources, but several {@link ObjectSet}s, each with the object files of one
- * build. make works on one set at a time, the <em>active</em> set. make compiles a source again if it is newer than its
- * object file, so a switch between sets must not make unchanged sources look new. To restore their modification times,
- * this class keeps lists of the source files with their digests and times, called {@link SourceManifest}s:
- *
- * <ul>
- *   <li>Each set has a manifest of the sources as they were when make last ran on that set.
- *   <li>The copy has a manifest of the files that are on disk now.
- * </ul>
+ * Updates the {@link Workspace}'s copy of the sources. With hard links, the user's edits would reach a running build.
+ * The {@link ObjectSet}s share the copy, so a switch between them must not make unchanged sources look new to make. A
+ * {@link SourceManifest} for each set, and one for the copy, keeps the digests and times.
  */
 public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /**
@@ -43,13 +34,10 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
     /**
-     * Makes the copy equal to a snapshot of the sources. A file that has changed since make last ran on the active set
-     * gets the current time, so that make rebuilds it. Any other file gets back the modification time that it had then.
-     * If make has never run on the set, all files get {@link #LONG_AGO}.
+     * Makes the copy equal to a snapshot, and returns the paths that have changed since make last ran on the active
+     * set. They get the current time, and the others their time of then. Joining or leaving {@code filesWithoutPch}
+     * counts as a change.
      *
-     * @param filesWithoutPch the C files to compile without the precompiled header. A file that has joined or left
-     *     this group since the last make also counts as changed
-     * @return the paths that were changed, added or deleted since that last make
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
     Set<String> sync(Snapshot snapshot, Set<String> filesWithoutPch) throws IOException {
@@ -62,15 +50,13 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         SourceManifest wanted = atLastMake.updatedTo(snapshot.digestByPath(), filesWithoutPch, timeOfChangedFiles);
         wanted.write(set.file(State.MANIFEST));
         rewriteOutdatedFiles(snapshot, wanted);
-        // The copy now matches the set's manifest, so store the same text as the copy's manifest.
         StateFiles.write(manifestOfCopy(), set.get(State.MANIFEST));
         return new TreeSet<>(wanted.pathsDifferingFrom(atLastMake));
     }
 
     /**
-     * Returns when {@link ObjectSet#markBuildIncomplete} emptied the set's record of its last build, in microseconds.
-     * Just after that call, this is the current time by the file system's clock, which also dates the object files. The
-     * JVM's clock would not do: it runs slightly ahead.
+     * The current time in microseconds, by the file system's clock, which dates the objects. The JVM's runs slightly
+     * ahead.
      */
     private static long timeOfMarking(ObjectSet set) throws IOException {
         return Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
@@ -80,12 +66,10 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return workspace.directory().resolve("manifest");
     }
 
-    /** Returns the paths that a snapshot adds, deletes or gives other contents since make last ran on a set. */
     static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
         return SourceManifest.read(set.file(State.MANIFEST)).pathsWithOtherContents(snapshot.digestByPath());
     }
 
-    /** Writes and deletes files until the copy matches a snapshot, whose manifest is {@code wanted}. */
     private void rewriteOutdatedFiles(Snapshot snapshot, SourceManifest wanted) throws IOException {
         TreeSet<String> outdated = new TreeSet<>();
         for (String path : wanted.pathsDifferingFrom(SourceManifest.read(manifestOfCopy()))) {
@@ -101,12 +85,10 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         copyFiles(outdated, snapshot, wanted);
     }
 
-    /** Deletes outdated paths from the copy. {@link #copyFiles} then writes those that are still wanted. */
     private void deleteFiles(TreeSet<String> paths, SourceManifest wanted) throws IOException {
         // In descending order, a/b is deleted before a.
         for (String path : paths.descendingSet()) {
-            // Skip a wanted file that does not exist yet. Delete an unwanted path even if exists() is false, because
-            // it may be a dangling link.
+            // Delete an unwanted path even if exists() is false, because it may be a dangling link.
             boolean isNewFile = !workspace.source().resolve(path).toFile().exists() && wanted.contains(path);
             if (!isNewFile) {
                 Directories.delete(resolveInside(path));
@@ -114,7 +96,6 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         }
     }
 
-    /** Writes those of the paths that {@code wanted} lists, each with the modification time that it has there. */
     private void copyFiles(Set<String> paths, Snapshot snapshot, SourceManifest wanted) throws IOException {
         Set<Path> createdDirectories = new HashSet<>();
         for (String path : paths) {
@@ -138,7 +119,6 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
 
     /** Refuses a path such as {@code a/b} if {@code files} also has a file {@code a/b/c}, or a file {@code a}. */
     private static void requireNoClash(String path, SortedMap<String, String> files) {
-        // The sub-map has the files whose paths start with path + "/". The loop then checks the path's ancestors.
         boolean clashes =
                 !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
         for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
@@ -158,11 +138,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return file;
     }
 
-    /**
-     * Writes a source file or symbolic link into an existing directory.
-     *
-     * @throws IOException if the file cannot be written
-     */
+    /** @throws IOException if the file cannot be written */
     public static void write(Path file, Overlay.Entry entry) throws IOException {
         // A dangling link may still be here.
         Files.deleteIfExists(file);

@@ -11,18 +11,13 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * A compiler warning from a kernel build. {@link #added} finds the warnings that a patch introduces.
- *
- * @param object the object file whose compilation gave the warning, such as {@code mm/memory.o}. If several gave the
- *     same warning, this is the first of them
- * @param text gcc's line, such as {@code mm/memory.c:12:6: warning: unused variable 'x' [-Wunused-variable]}
- * @param code the source line that gcc quotes, or empty
+ * A compiler warning. {@code object} is the first that gave it, {@code text} is gcc's line, and {@code code} the quoted
+ * source line, or empty.
  */
 public record Warning(String object, String text, String code) {
-    /** A warning as gcc prints it. Group 1 is the text. Group 2 is the code in a next line such as "12 | int x;". */
+    /** Group 2 is the code in a next line such as "12 | int x;". */
     private static final Pattern PRINTED = Pattern.compile("(?m)^(\\S+: warning: .*)(?:\n *\\d+ \\|(.*))?");
 
-    /** The warnings in the compiler's output for an object. */
     static List<Warning> parseAll(String object, String output) {
         return PRINTED.matcher(output.replace('\t', ' '))
                 .results()
@@ -33,12 +28,10 @@ public record Warning(String object, String text, String code) {
                 .toList();
     }
 
-    /** Returns the form in which the cache keeps this warning. */
     String toCacheLine() {
         return String.join("\t", object, text, code);
     }
 
-    /** Reads a file whose lines were made by {@link #toCacheLine}. */
     static List<Warning> read(Path file) throws IOException {
         return StateFiles.read(file)
                 .lines()
@@ -48,8 +41,8 @@ public record Warning(String object, String text, String code) {
     }
 
     /**
-     * Returns the warnings in {@code after} that are new. Each warning in {@code before} cancels one warning in {@code
-     * after} that has the same file and message. Line and column are ignored, since a patch moves lines.
+     * Each warning in {@code before} cancels one in {@code after}. Line and column are ignored, since a patch moves
+     * lines.
      */
     static List<Warning> added(List<Warning> before, List<Warning> after) {
         List<Warning> added = new ArrayList<>(after);
@@ -81,7 +74,6 @@ public record Warning(String object, String text, String code) {
         return false;
     }
 
-    /** Returns whether two warnings differ at most in their line and column. */
     private boolean equalsIgnoringPosition(Warning other) {
         // The pattern matches a position such as ":12:6: ".
         return text.replaceFirst(":[\\d:]+ ", "").equals(other.text.replaceFirst(":[\\d:]+ ", ""));

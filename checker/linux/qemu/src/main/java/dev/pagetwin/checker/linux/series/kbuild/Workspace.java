@@ -16,11 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The directory in which the kernels of one Linux release are built, with and without a patch series. The tree without
- * the series is called the <em>base</em>. The caller must hold the workspace's lock.
+ * The directory in which the kernels of one Linux release are built. The caller must hold the workspace's lock.
  *
- * <p>A workspace keeps several {@link ObjectSet}s, each with the object files of one build. One set at a time is
- * <em>active</em>: its files are moved to {@code objects/}, so that all sets are built under the same path.
+ * <p>The <em>active</em> {@link ObjectSet} is moved to {@code objects/}, so that all sets are built under the same
+ * path.
  *
  * <pre>
  * source/      a private copy of the sources (see SourceCopy)
@@ -30,7 +29,6 @@ import java.util.Set;
  * </pre>
  */
 record Workspace(BuildCache cache, Path directory) {
-    /** The most base sets that are kept. The oldest are deleted. */
     private static final int MAX_BASE_SETS = 4;
 
     Path source() {
@@ -45,38 +43,28 @@ record Workspace(BuildCache cache, Path directory) {
         return objects().resolve(".config");
     }
 
-    /**
-     * The directory in which the command of each recursive make is recorded. {@link Make} can then rerun a few of these
-     * commands, and need not walk all Makefiles.
-     */
     Path recordedSubMakes() {
         return objects().resolve(".steps");
     }
 
-    /**
-     * The lock that every child process holds while it writes here. If pagetwin is killed, its children may live on,
-     * and the next run uses this lock to wait for them.
-     */
     WriterLock writerLock() {
         return new WriterLock(directory.resolve("writers"));
     }
 
-    /** The directory for precompiled headers, which exists only while make runs. */
+    /** Exists only while make runs. */
     Path precompiled() {
         return directory.resolve("precompiled");
     }
 
-    /** The directory that caches the base's preprocessed sources, for {@link HeaderSetBuilder}. */
     Path preprocessed() {
         return directory.resolve("preprocessed");
     }
 
-    /** The file with the options that are requested from Kconfig. A full config goes to {@link #config} instead. */
+    /** The options requested from Kconfig. A full config goes to {@link #config} instead. */
     Path fragment() {
         return directory.resolve("fragment");
     }
 
-    /** The output of the last make. */
     Path log() {
         return directory.resolve("make.log");
     }
@@ -85,17 +73,10 @@ record Workspace(BuildCache cache, Path directory) {
         return new ObjectSets(directory.resolve("sets"));
     }
 
-    /** The set that is in {@link #objects}. */
     ObjectSet activeSet() throws IOException {
         return sets().named(StateFiles.read(directory.resolve("active")));
     }
 
-    /**
-     * Activates the base's objects for one toolchain and config.
-     *
-     * @param toolsDigest a digest of the tools that build it
-     * @param requestedConfig the options that are requested from Kconfig, one on each line
-     */
     void activateBase(String toolsDigest, String requestedConfig) throws IOException {
         deactivate();
         // The base's objects may change now, and the series' objects began as a copy of them.
@@ -121,13 +102,6 @@ record Workspace(BuildCache cache, Path directory) {
         activate(wanted);
     }
 
-    /**
-     * Activates the objects for a patched kernel. They are a new copy of {@code original}, unless it is safe and saves
-     * work to keep the objects of the previous series. {@link ObjectSets#canKeepSeriesObjects} decides that.
-     *
-     * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
-     * @param changed the files in which the series differs from the base
-     */
     void activateSeries(ObjectSet original, String hostCodeDigest, Set<String> changed) throws IOException {
         deactivate();
         ObjectSet series = sets().series();
@@ -140,19 +114,17 @@ record Workspace(BuildCache cache, Path directory) {
         activate(series);
     }
 
-    /** Activates a throwaway copy of a set of objects. No {@link Build} is ever linked from this copy. */
+    /** No {@link Build} is ever linked from this copy. */
     void activateScratchCopy(ObjectSet original) throws IOException {
         activateCopy(original, sets().scratch());
     }
 
-    /** Replaces {@code set} by a copy of {@code original}, and activates {@code set}. */
     void activateCopy(ObjectSet original, ObjectSet set) throws IOException {
         deactivate();
         copy(original, set);
         activate(set);
     }
 
-    /** Moves the active objects back into their set's directory. */
     private void deactivate() throws IOException {
         // If the last build was killed, its output has not been through sanitize() yet.
         sanitize();
@@ -161,7 +133,6 @@ record Workspace(BuildCache cache, Path directory) {
         }
     }
 
-    /** Moves a set's objects to where make runs, and repairs any damage among them. */
     private void activate(ObjectSet set) throws IOException {
         StateFiles.write(directory.resolve("active"), Directories.name(set.directory()));
         Files.move(Files.createDirectories(set.objects()), objects());
@@ -169,7 +140,6 @@ record Workspace(BuildCache cache, Path directory) {
         new BuildRecovery(this).repair();
     }
 
-    /** Deletes the set {@code to}. If {@code from} exists, a copy of it then appears there atomically. */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         clear(to);
         if (Files.exists(from.directory())) {
@@ -178,27 +148,24 @@ record Workspace(BuildCache cache, Path directory) {
         }
     }
 
-    /** Deletes a set that is about to be filled anew. */
     private void clear(ObjectSet set) throws IOException {
         boolean isAdditionalSet = !Files.exists(set.objects());
         if (isAdditionalSet) {
-            // The workspace is about to grow. Drop its recorded size, so that the cache measures it again.
+            // The workspace is about to grow.
             cache.forgetSize(directory);
         }
         cache.discard(set.directory());
     }
 
     /**
-     * Deletes everything but plain files and directories from a build's output, and resets its permissions. Otherwise a
-     * build could leave a symbolic link that pagetwin would follow outside the sandbox.
+     * Keeps only plain files and directories, with reset permissions. Otherwise a build could leave a symbolic link
+     * that pagetwin would follow outside the sandbox.
      */
     void sanitize() throws IOException {
-        // In both output directories: make all files accessible, clear setuid and setgid, and delete special files.
         runShell("for d in objects precompiled; do"
                 + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
     }
 
-    /** Runs a shell script in the workspace, under the {@link WriterLock}. */
     private void runShell(String script) throws IOException {
         List<String> command = new ArrayList<>(writerLock().commandPrefix());
         command.addAll(List.of("sh", "-ec", script));

@@ -10,33 +10,26 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Shows whether programs that a killed run has started still write to a workspace. The workspace's own lock ends with
- * the JVM. This lock is inherited by every child of a command, and ends with the last of them.
+ * Shows whether the programs of a killed run still write to a workspace. The workspace's own lock ends with the JVM,
+ * but this one is inherited by every child of a command.
  */
 record WriterLock(Path file) {
     /** The status of flock(1) if another process holds the lock. */
     private static final int HELD = 1;
 
-    /**
-     * Creates the lock file, and returns the words that make a command hold the lock. A sandbox must let it read the
-     * file.
-     */
+    /** Returns the words that make a command hold the lock. A sandbox must let it read the file. */
     List<String> commandPrefix() throws IOException {
         Files.createDirectories(Directories.parent(file));
         Files.write(file, new byte[0]);
         return List.of("flock", "--no-fork", "--shared", file.toString());
     }
 
-    /** Records that the command has ended by itself. A daemon that it has started then delays no later run. */
+    /** The command has ended by itself, so a daemon that it has started delays no later run. */
     void release() throws IOException {
         Files.deleteIfExists(file);
     }
 
-    /**
-     * Waits until all processes of a command that was not released have ended.
-     *
-     * @throws Unsupported if the user stops the wait
-     */
+    /** @throws Unsupported if the user stops the wait */
     void awaitOrphans(BuildProgress progress) throws IOException {
         while (Files.exists(file) && isHeld()) {
             progress.reportPhase("waiting for the processes of an interrupted build, which hold " + file);

@@ -14,7 +14,6 @@ import java.util.stream.IntStream;
  * {@code git bisect}, if a failure is introduced, fixed and introduced again, the search may find either patch.
  */
 public final class Bisection {
-    /** The result of testing one version. */
     public enum Mark {
         GOOD,
         BAD,
@@ -22,11 +21,8 @@ public final class Bisection {
     }
 
     /**
-     * The patches that are suspected because their lines ran in the failing test. The hint only guides which versions
-     * are tested first, and proves nothing.
-     *
-     * @param where a phrase for the report that says in which part of the test the lines ran, such as {@code in the
-     *     last call}
+     * The patches whose lines ran in the failing test, and {@code where}, such as {@code in the last call}. It only
+     * guides which versions are tested first, and proves nothing.
      */
     public record Hint(Set<Integer> patches, String where) {
         public static final Hint NONE = new Hint(Set.of(), "");
@@ -36,10 +32,8 @@ public final class Bisection {
     private final Hint hint;
     private final Set<Integer> untestable = new HashSet<>();
 
-    /** The highest version that is known to be good. */
     private int lastGood;
 
-    /** The lowest version that is known to be bad. The guilty patch is one of {@code lastGood + 1} to this number. */
     private int firstBad;
 
     /** {@code patches} has at least one element. */
@@ -49,12 +43,11 @@ public final class Bisection {
         this.firstBad = patches.size();
     }
 
-    /** Whether a test of this version could narrow the search. */
     public boolean isWorthTesting(int version) {
         return lastGood < version && version < firstBad && !untestable.contains(version);
     }
 
-    /** Records the result of testing a version, for which {@link #isWorthTesting} must be true. */
+    /** {@link #isWorthTesting} must be true of the version. */
     public void mark(int version, Mark mark) {
         switch (mark) {
             case GOOD -> lastGood = version;
@@ -63,7 +56,6 @@ public final class Bisection {
         }
     }
 
-    /** Returns the hint's patches that may still be guilty, in ascending order. */
     public List<Integer> suspects() {
         return hint.patches().stream()
                 .filter(patch -> lastGood < patch && patch <= firstBad)
@@ -71,11 +63,7 @@ public final class Bisection {
                 .toList();
     }
 
-    /**
-     * Returns the version to test next, or empty if no test can narrow the search. The search aims at the median of the
-     * suspects or, if there are none, at the middle of the remaining range. It picks the nearest version that is worth
-     * testing.
-     */
+    /** Aims at the median suspect, or else at the middle of the range. Empty if no test can narrow the search. */
     public OptionalInt nextVersionToTest() {
         List<Integer> suspects = suspects();
         int middle = suspects.isEmpty() ? (lastGood + firstBad) / 2 : suspects.get((suspects.size() - 1) / 2);
@@ -87,11 +75,7 @@ public final class Bisection {
                 .findFirst();
     }
 
-    /**
-     * Returns the guilty patch, with a text for the report. If several patches may still be guilty, the text names
-     * their range and the suspects among them. The patch is then a guess: the first suspect, or else the last of the
-     * range.
-     */
+    /** If several patches may still be guilty, this is a guess: the first suspect, or else the last of the range. */
     public Culprit culprit() {
         if (firstBad == lastGood + 1) {
             return culpritAt(firstBad, name(firstBad));

@@ -8,17 +8,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Extracts a {@link Diff} from a patch, without the prose around it, such as a commit message or a signature.
- *
- * <p>GNU patch skips whatever it does not recognise, so a diff that a mailer has damaged would be tested with only some
- * of its changes. This parser therefore accepts only file headers and complete hunks as the input for GNU patch. It
- * skips range-diffs and interdiffs, and hands every other line to a {@link ProseChecker}, which looks for the remains
- * of a damaged diff.
- *
- * <p>The patterns are matched at the start of a line, and each line includes its newline.
+ * Extracts a {@link Diff} from a patch. GNU patch skips what it does not recognise, so a diff that a mailer has damaged
+ * would be tested in part. Hence only file headers and complete hunks are accepted, and a {@link ProseChecker} looks at
+ * the rest. Each line includes its newline.
  */
 final class DiffParser {
-    /** An intact hunk header, such as {@code @@ -1,3 +1,4 @@}. */
     static final Pattern HUNK_HEADER = Pattern.compile("@@ -\\d{1,9}(,\\d{1,9})? \\+\\d{1,9}(,\\d{1,9})? @@");
 
     /** The lines that may follow {@code diff --git}. */
@@ -28,58 +22,38 @@ final class DiffParser {
     /** git's hashes of an empty file, in SHA-1 and in SHA-256. */
     private static final String EMPTY_FILE_HASHES = "e69de29|473a0f4";
 
-    /**
-     * A line such as {@code index 1a2b3c4..5d6e7f8}, with the hashes of a file's old and new contents, neither of which
-     * is that of an empty file. Hunks must follow such a line, whereas creating or deleting an empty file needs none.
-     */
+    /** Hunks must follow such an {@code index} line, whereas creating or deleting an empty file needs none. */
     private static final Pattern INDEX_OF_NONEMPTY_FILE = Pattern.compile("index (?!.*\\b(" + EMPTY_FILE_HASHES + "))");
 
-    /** The lines with which a file's changed contents may begin. */
     private static final Pattern CONTENT_START =
             Pattern.compile("--- |\\+\\+\\+ |Index: |GIT binary patch|Binary files ");
 
-    /** A {@code +++} line whose path has a directory. */
     private static final Pattern PLUS_HEADER_WITH_DIRECTORY = Pattern.compile("\\+\\+\\+ \\S*/");
 
-    /** The heading of an interdiff or a range-diff, which shows the changes since an earlier version of the patch. */
     private static final Pattern COMPARISON_HEADING = Pattern.compile("(Interdiff|Range-diff)( against .*)?:\\s*$");
 
-    /**
-     * A path in double quotes, as git writes unusual names. Between the quotes are ordinary characters, and escapes: a
-     * backslash before an octal code, t, n, a quote or a backslash.
-     */
+    /** A path in double quotes, as git writes unusual names. */
     private static final String QUOTED = "\"([^\"\\\\]|\\\\[0-3tn\"\\\\])*+\"";
-    /** A word of a {@code diff --git} line. */
+
     private static final Pattern WORD = Pattern.compile(QUOTED + "|\\S+");
 
-    /**
-     * A file's name in a {@code ---} or {@code +++} line. The three alternatives are a quoted name, a name that ends at
-     * a tab and may contain spaces, and a single word.
-     */
+    /** A quoted name, a name that ends at a tab and may contain spaces, or a single word. */
     private static final Pattern NAME = Pattern.compile(QUOTED + "|\\S[^\t]*(?=\t)|\\S+");
 
-    /**
-     * A line of a range-diff or an interdiff. It is indented or blank, or it names a commit and starts with "1: " or
-     * "-: ".
-     */
+    /** A line of a range-diff or an interdiff: indented or blank, or starting with "1: " or "-: ". */
     private static final String COMPARISON_LINE = "(?s)(\\s|\\d+: |-+: ).*";
 
-    /** The whole text, as it was given. */
     private final String original;
 
     private final PatchLines lines;
     private final ProseChecker prose;
 
-    /** The headers and hunks so far. */
     private final StringBuilder accepted = new StringBuilder();
-    /** The files that the accepted headers name, relative to the tree. */
     private final Set<String> paths = new TreeSet<>();
 
     /**
-     * Prepares to parse a text.
-     *
-     * @param original the text, with one character for each byte of the file
-     * @param firstLine the number of the text's first line in the user's file, for messages; 0 if unknown
+     * {@code original} has one character for each byte of the file. {@code firstLine} is its line number in the user's
+     * file, or 0 if unknown.
      */
     DiffParser(String original, int firstLine) {
         this.original = original;
@@ -88,19 +62,14 @@ final class DiffParser {
         this.prose = new ProseChecker(patchLines);
     }
 
-    /**
-     * Reads the whole text.
-     *
-     * @throws BadInput if it has a damaged diff, or one in another format than {@code diff -u}
-     */
+    /** @throws BadInput if it has a damaged diff, or one in another format than {@code diff -u} */
     Diff parse() {
         while (lines.hasCurrent()) {
             unindent();
             if (lines.current().startsWith("diff --git ")) {
                 readGitHeader();
             } else if (isAtPlusHeader()) {
-                // A file's diff is recognised by its "+++" line, since a "---" line may be prose. The "---" line was
-                // therefore skipped in the previous round, and readFile() looks back at it.
+                // A "---" line may be prose, so a diff is recognised by its "+++" line, and readFile() looks back.
                 readFile();
             } else if (lines.currentStartsWith(COMPARISON_HEADING)) {
                 skipComparison();
@@ -133,12 +102,8 @@ final class DiffParser {
         return prose.isInMessage() && lines.anyRemainingStartsWith(PLUS_HEADER_WITH_DIRECTORY);
     }
 
-    /**
-     * Reads a {@code diff --git} line and its metadata. Hunks must follow, unless the metadata shows that the contents
-     * stay the same or are empty, as for a rename or a change of mode.
-     */
+    /** Hunks must follow, unless the metadata shows that the contents stay the same or are empty. */
     private void readGitHeader() {
-        // The words after "diff" and "--git" are the old and the new path.
         WORD.matcher(lines.current()).results().skip(2).map(MatchResult::group).forEach(this::addPath);
         acceptLine();
         // A header without metadata cannot be a rename or a change of mode, so changed contents must follow.
@@ -152,19 +117,16 @@ final class DiffParser {
         }
     }
 
-    /** Whether the current line is the {@code +++} line of a diff: it has a directory, or a hunk follows it. */
     private boolean isAtPlusHeader() {
         return lines.currentStartsWith(PLUS_HEADER_WITH_DIRECTORY)
                 || (lines.current().startsWith("+++ ") && lines.next().startsWith("@@"));
     }
 
-    /** Reads a {@code +++} line, the {@code ---} line before it, and the file's hunks. */
     private void readFile() {
         if (lines.previous().startsWith("--- ")) {
             acceptFileHeader(lines.previous());
         }
         acceptFileHeader(lines.current());
-        // Move past the +++ line, and past any blank lines after it.
         do {
             lines.advance();
         } while (lines.hasCurrent() && lines.current().isBlank());
@@ -177,7 +139,6 @@ final class DiffParser {
         prose.noteEndOfHunks();
     }
 
-    /** Accepts a {@code ---} or {@code +++} line, and records its path. */
     private void acceptFileHeader(String header) {
         Matcher name = NAME.matcher(header.substring("+++".length()));
         if (name.find()) {
@@ -196,7 +157,6 @@ final class DiffParser {
         }
     }
 
-    /** Reads a hunk, and checks that it has as many old and new lines as its header says. */
     private void readHunk() {
         String expected = "a line of the hunk " + lines.current().strip();
         Series.Hunk ranges = Versions.parseHunkHeader(lines.current());
@@ -230,15 +190,11 @@ final class DiffParser {
         }
     }
 
-    /** Whether the current line is diff's remark "No newline at end of file", which starts with a backslash. */
     private boolean isAtNoNewlineRemark() {
         return lines.current().startsWith("\\");
     }
 
-    /**
-     * Puts back the leading space of a context line. Mailers and editors drop that space if the rest of the line is
-     * empty or starts with a tab.
-     */
+    /** Mailers and editors drop a context line's space if the rest is empty or starts with a tab. */
     private void restoreContextSpace() {
         if (lines.current().isEmpty() || "\t\r\n".indexOf(lines.current().charAt(0)) >= 0) {
             lines.replaceCurrent(" " + lines.current());
@@ -252,7 +208,6 @@ final class DiffParser {
         } while (lines.hasCurrent() && lines.current().matches(COMPARISON_LINE));
     }
 
-    /** Copies the current line to the input for GNU patch, and moves on. */
     private void acceptLine() {
         accepted.append(lines.current());
         lines.advance();

@@ -14,15 +14,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs git in a directory. git's standard input and output pass through files in the directory {@code scratch}. As
- * strings, they have one character for each byte (ISO 8859-1), so that no byte is altered.
- */
+/** Runs git. Its input and output have one character for each byte (ISO 8859-1), so that no byte is altered. */
 record Git(Path directory, Path scratch) {
-    /** The name of a private git index in {@code scratch}. git uses this index, so the user's is never written. */
+    /** A private index in {@code scratch}, so that the user's is never written. */
     static final String INDEX = "index";
 
-    /** The standard input of a command that reads none. */
     static final String NO_INPUT = "";
 
     /** Runs git without hooks, and without the user's settings that would change its output or write files. */
@@ -34,11 +30,7 @@ record Git(Path directory, Path scratch) {
     /** The shell's status for a command that does not exist. */
     private static final int NOT_FOUND = 127;
 
-    /**
-     * Runs a git command with {@code input} on its standard input.
-     *
-     * @throws SetupException if git is not installed
-     */
+    /** @throws SetupException if git is not installed */
     Subprocess.Result run(String input, String... arguments) throws IOException {
         Files.writeString(scratch.resolve("stdin"), input, ISO_8859_1);
         // The word "git" is the script's $0, and the arguments follow it.
@@ -48,8 +40,8 @@ record Git(Path directory, Path scratch) {
                 .inDirectory(directory)
                 .withEnvironment("SCRATCH", scratch.toString())
                 .withEnvironment("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
-                // Keep git from finding a repository in a parent directory. If it found one, git apply would take the
-                // paths as relative to that repository, skip every file, and still report success.
+                // In a repository found in a parent directory, git apply would skip every file, and still report
+                // success.
                 .withEnvironment(
                         "GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
                 .run(scratch, Duration.ofMinutes(10));
@@ -61,9 +53,8 @@ record Git(Path directory, Path scratch) {
     }
 
     /**
-     * Returns the output of a git command.
+     * An error message starts with {@code where}.
      *
-     * @param where the name of what is being read, such as the user's patch file; the error message starts with it
      * @throws BadInput if git fails
      */
     String output(String where, String input, String... arguments) throws IOException {
@@ -74,12 +65,11 @@ record Git(Path directory, Path scratch) {
         return result.out();
     }
 
-    /** Returns the first of the {@link #errors}. */
     static String error(Subprocess.Result result) {
         return errors(result).get(0);
     }
 
-    /** Returns git's error messages, without "error:" or "fatal:". If it gave none, returns one line on the failure. */
+    /** Never empty: if git gave no message, returns one line on the failure. */
     static List<String> errors(Subprocess.Result result) {
         // Skip "error: while searching for:". It only quotes a failed hunk, and git reports that hunk in another line.
         List<String> errors = result.err()
@@ -90,12 +80,10 @@ record Git(Path directory, Path scratch) {
         return errors.isEmpty() ? List.of(result.errorLine()) : errors;
     }
 
-    /** Decodes a text that has one character for each byte. */
     static String decodeUtf8(String bytes) {
         return new String(bytes.getBytes(ISO_8859_1), UTF_8);
     }
 
-    /** Splits the NUL-separated list that git prints with the option {@code -z}, and decodes its items. */
     static List<String> splitAtNuls(String output) {
         return output.isEmpty() ? List.of() : List.of(decodeUtf8(output).split("\0"));
     }

@@ -15,41 +15,21 @@ import java.util.regex.Pattern;
 
 /** Applies a diff with GNU patch to a copy of the sources, and turns its output into errors and notes for the user. */
 final class GnuPatch {
-    /**
-     * A line of GNU patch's output that names the current file. That is either {@code patching file mm/swap.c}, or a
-     * header of the diff that GNU patch quotes after a bar, such as {@code |+++ b/mm/swap.c}. Group 1 is the path, here
-     * {@code mm/swap.c}.
-     */
+    /** Matches {@code patching file mm/swap.c}, or a quoted header such as {@code |+++ b/mm/swap.c}. */
     private static final Pattern CURRENT_FILE =
             Pattern.compile("(?:patching (?:file|symbolic link) |\\|(?:\\+\\+\\+|---|diff --git) [^/\\s]+/)(\\S+).*");
-    /**
-     * GNU patch's line for a hunk that applied only after some of its context was ignored. Group 1 is the line number.
-     */
+
     private static final Pattern FUZZ = Pattern.compile("Hunk #\\d+ succeeded at (\\d+) with fuzz .*");
-    /** GNU patch's line for a failed hunk. The groups are the hunk's number, its line, and any remark. */
     private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
-    /**
-     * The lines of GNU patch's output that are not worth showing to the user.
-     */
     private static final Pattern UNINFORMATIVE = Pattern.compile("Hunk #\\d+ succeeded .*"
-            // The count of failed hunks.
             + "|\\d+ out of \\d+ hunks? .*"
-            // A line that starts with a bar, a parenthesis or a dash.
             + "|[|(-].*"
-            // The advice about a missing file.
             + "|can't find file .*|Perhaps you .*|The text leading .*"
-            // An empty line.
             + "|");
 
     private GnuPatch() {}
 
-    /**
-     * Applies a text diff, and returns the errors.
-     *
-     * @param copy the directory with the files to patch
-     * @param scratch a directory for temporary files
-     * @param notes collects remarks for the user, here the hunks that applied only with fuzz
-     */
+    /** Returns the errors. Hunks that needed fuzz go into {@code notes}. */
     static List<String> apply(Diff diff, Path copy, Path scratch, Notes notes) throws IOException {
         if (diff.paths().isEmpty()) {
             return List.of("no file header has a directory in it, as patch -p1 needs");
@@ -79,7 +59,6 @@ final class GnuPatch {
         return failures.isEmpty() ? List.of(result.errorLine()) : failures;
     }
 
-    /** Reads GNU patch's output: notes the hunks that needed fuzz, and returns the errors. */
     private static List<String> readPatchOutput(String output, Notes notes) {
         List<String> failures = new ArrayList<>();
         String file = "";

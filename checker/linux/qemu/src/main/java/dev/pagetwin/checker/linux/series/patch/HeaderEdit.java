@@ -6,13 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The declarations that one patch changes in a header. They tell which C files the patch may break. Changes inside
- * function bodies are ignored, since compiling any file that includes the header tests those.
- *
- * @param declarations the words of each declaration that only one version has
+ * The words of the declarations that only one version of a header has. Changes inside function bodies are ignored,
+ * since compiling any file that includes the header tests those.
  */
 public record HeaderEdit(List<List<String>> declarations) {
-    /** Compares the texts of a header before and after a patch. */
     public static HeaderEdit of(String path, String before, String after) {
         List<List<String>> differing = declarationsOf(SourceFile.of(path, before));
         List<List<String>> added = new ArrayList<>();
@@ -31,10 +28,7 @@ public record HeaderEdit(List<List<String>> declarations) {
         return new ArrayList<>(units.stream().map(Unit::words).toList());
     }
 
-    /**
-     * Whether the edit may break a C file with this text. A changed function can break only files that name it. A
-     * changed type, macro or include can break any file.
-     */
+    /** A changed function can break only files that name it. A changed type, macro or include can break any file. */
     public boolean mayBreak(String text) {
         return declarations.stream().anyMatch(words -> !isFunction(words) || text.contains(functionName(words)));
     }
@@ -43,7 +37,6 @@ public record HeaderEdit(List<List<String>> declarations) {
         return words.get(words.indexOf("(") - 1);
     }
 
-    /** Matches only the plain form: a type, a name, and one list of parameters. */
     private static boolean isFunction(List<String> words) {
         return String.join(" ", words).matches("(?!typedef )\\w[\\w *]* [a-z_0-9]+ \\([^()]*\\)( [;{])?");
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Every way in which a series was not applied just as it was given. There is one note for each kind. */
+/** Every way in which a series was not applied just as it was given, with one note for each kind. */
 final class Notes {
     enum Kind {
         BASE("base-commit"),

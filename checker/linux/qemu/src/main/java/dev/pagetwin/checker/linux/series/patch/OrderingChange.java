@@ -14,20 +14,13 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A change that a patch series makes to the kernel's memory ordering. It concerns a <em>primitive</em>: a barrier, a
- * marked access such as {@code READ_ONCE}, or an acquire or release operation. A primitive counts as changed if its
- * statement is added, deleted or rewritten, or if another statement moves across it.
- *
- * <p>Primitives are recognised by name, so the ordering that a lock or a wrapper function implies is not seen.
- *
- * @param primitive the macro or instruction, such as {@code smp_rmb}
+ * A barrier, marked access, acquire or release whose statement a series adds, deletes or rewrites, or moves another
+ * across. These are recognised by name, so the ordering that a lock or a wrapper implies is not seen.
  */
 public record OrderingChange(String path, String primitive) {
-    /** The arm64 barriers, load-acquires and store-releases. */
     private static final Pattern INSTRUCTION =
             Pattern.compile("\\b(dmb|dsb|isb|(ldar|ldapr|ldaxr|stlr|stlxr)[bh]?)\\b");
 
-    /** The kernel's ordering macros, such as READ_ONCE, smp_wmb, atomic_read_acquire and rcu_dereference. */
     private static final Pattern MACRO = Pattern.compile(String.join(
             "|",
             // READ_ONCE, __WRITE_ONCE
@@ -40,12 +33,8 @@ public record OrderingChange(String path, String primitive) {
             "_*(test_and_set_bit_lock|clear_bit_unlock)",
             "rcu_assign_pointer|rcu_dereference(_raw|_check|_bh|_sched)?"));
 
-    /**
-     * A statement, without its comments and layout. The nesting depth is kept, so that a statement counts as changed
-     * when it moves into an {@code if}.
-     */
+    /** The depth is kept, so that a statement counts as changed when it moves into an {@code if}. */
     private record Statement(List<String> words, int depth) {
-        /** Returns the ordering macros that this statement calls, and the ordering instructions that it has. */
         Set<String> primitives() {
             boolean inlineAssembly = words.contains("asm") || words.contains("__asm__");
             Set<String> primitives = new LinkedHashSet<>();
@@ -64,7 +53,6 @@ public record OrderingChange(String path, String primitive) {
             return primitives;
         }
 
-        /** Returns the ordering instructions in a word. The string {@code "dsb ish\nisb"} gives dsb and isb. */
         private static List<String> instructionsIn(String word) {
             String withoutEscapes = word.replaceAll("\\\\.", " ");
             return INSTRUCTION
@@ -75,7 +63,7 @@ public record OrderingChange(String path, String primitive) {
         }
     }
 
-    /** Returns the ordering changes in the C and assembly files outside tools/. A file reports each primitive once. */
+    /** Ignores tools/. A file reports each primitive once. */
     public static List<OrderingChange> findIn(List<Series.FileChange> files) {
         List<OrderingChange> changes = new ArrayList<>();
         for (Series.FileChange file : files) {
@@ -103,11 +91,8 @@ public record OrderingChange(String path, String primitive) {
         return primitives;
     }
 
-    /** Returns the statements of each function and macro in a file, by the name of that function or macro. */
     private static Map<String, List<Statement>> statementsByDefinition(SourceFile file) {
         Map<String, List<Statement>> statements = new LinkedHashMap<>();
-        // A Unit is a piece of C source, such as a statement or a macro definition. A structural unit has no code of
-        // its own, like a brace or a label.
         for (Unit unit : file.units()) {
             if (!unit.isStructural()) {
                 statements
@@ -118,15 +103,11 @@ public record OrderingChange(String path, String primitive) {
         return statements;
     }
 
-    /** Returns the name of the function around a unit. Outside functions, returns the name that the unit defines. */
     private static String definitionName(SourceFile file, Unit unit) {
         return file.functionAt(unit.first()).map(SourceFunction::name).orElse(unit.name());
     }
 
-    /**
-     * Returns the added and the deleted statements, and also each statement that another statement has moved across.
-     * For example, if {@code a; smp_wmb(); b;} becomes {@code b; smp_wmb(); a;}, all three statements are returned.
-     */
+    /** If {@code a; smp_wmb(); b;} becomes {@code b; smp_wmb(); a;}, all three statements are returned. */
     private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
         Set<Statement> changed = withUnequalCounts(oldStatements, newStatements);
         List<Statement> keptBefore = oldStatements.stream()
@@ -149,7 +130,6 @@ public record OrderingChange(String path, String primitive) {
         return changed;
     }
 
-    /** The statements that occur more often in one list than in the other. */
     private static Set<Statement> withUnequalCounts(List<Statement> first, List<Statement> second) {
         Map<Statement, Integer> surplus = new LinkedHashMap<>();
         first.forEach(statement -> surplus.merge(statement, 1, Integer::sum));

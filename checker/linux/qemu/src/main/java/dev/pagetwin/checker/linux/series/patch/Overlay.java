@@ -7,7 +7,6 @@ import java.util.SortedMap;
 public record Overlay(SortedMap<String, Overlay.Entry> files) {
     public static final Overlay NONE = new Overlay(Collections.emptySortedMap());
 
-    /** The type of file at a path. */
     public enum Kind {
         FILE,
         EXECUTABLE,

@@ -19,21 +19,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-/**
- * Reads the mails in a file or a directory that the user has named as a patch series. A file may be a mail, an mbox or
- * a plain diff, which counts as one mail. A file may also be gzipped.
- *
- * @param git splits and decodes the mails
- * @param notes collects remarks for the user, here the entries of a directory that were skipped
- */
+/** Reads the mails of a series. A file may be a mail, an mbox or a plain diff, and may be gzipped. */
 record PatchFiles(Git git, Notes notes) {
-    /** The name of the file in which quilt lists the patches of a directory, in their order. */
     private static final String QUILT_SERIES = "series";
 
     private static final List<String> MAILDIR_SUBDIRECTORIES = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
     private static final Pattern DIGITS = Pattern.compile("\\d+");
-    /** The longest file name. Numbers are padded to this width for sorting. */
+    /** Numbers are padded to this width for sorting. */
     private static final int LONGEST_NAME = 255;
 
     private static final String GZIP_MAGIC = "\u001f\u008b";
@@ -41,10 +34,8 @@ record PatchFiles(Git git, Notes notes) {
     private static final int BYTES_PER_MEGABYTE = 1024 * 1024;
 
     /**
-     * Reads a file, a maildir, a quilt series or a directory of patches.
-     *
-     * @return groups of mails. {@link PatchSelection} later sorts each group and drops its superseded patches. Usually
-     *     all mails are in one group. But the order of a quilt series must stay, so each of its files is its own group.
+     * Returns groups of mails, each of which is sorted later. Each file of a quilt series is a group, so its order
+     * stays.
      */
     List<List<PatchMail>> read(Path path) throws IOException {
         if (Files.isDirectory(path)) {
@@ -75,7 +66,6 @@ record PatchFiles(Git git, Notes notes) {
                 ? filesListedIn(quilt)
                 : entries.stream().filter(PatchFiles::mayBePatch).toList();
         for (Path entry : entries) {
-            // A subdirectory is used if quilt lists a file below it.
             boolean isOrHoldsPatch = files.stream().anyMatch(file -> file.startsWith(entry));
             if (!isOrHoldsPatch && !entry.equals(quilt)) {
                 notes.add(Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : ""));
@@ -110,14 +100,12 @@ record PatchFiles(Git git, Notes notes) {
                 .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group());
     }
 
-    /** Returns the files that a quilt series file lists, one on each line. Comments and the option -p1 are ignored. */
     private static List<Path> filesListedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
         // Unlike Files.readString, this does not fail on bytes that are not UTF-8.
         List<String> lines =
                 new String(Files.readAllBytes(quilt), UTF_8).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
-            // Strip a comment from # to the end of the line, and then a trailing -p1.
             String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");
             if (name.isEmpty()) {
                 continue;

@@ -7,24 +7,20 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The lines of a patch, with the position that {@link DiffParser} has reached. Each line includes its newline. Before
- * the first line and after the last, all lines are empty strings.
+ * The lines of a patch, each with its newline and one character for each byte, and {@link DiffParser}'s position in
+ * them. Lines before the first and after the last are empty strings.
  */
 final class PatchLines {
     static final int UNKNOWN_LINE_NUMBER = 0;
 
-    /** The lines of the text. Each character stands for one byte, which {@link Git#decodeUtf8} decodes for messages. */
     private final List<String> lines;
 
-    /** The number of the text's first line in the user's file, or {@link #UNKNOWN_LINE_NUMBER}. */
     private final int firstLine;
 
-    /** The index of the current line. */
     private int position;
 
     PatchLines(String text, int firstLine) {
         this.firstLine = firstLine;
-        // Split after each newline, so that the lines keep it.
         this.lines = new ArrayList<>(List.of(text.split("(?<=\n)")));
     }
 
@@ -56,7 +52,6 @@ final class PatchLines {
         return pattern.matcher(current()).lookingAt();
     }
 
-    /** Whether the current line or any later one starts with a match. */
     boolean anyRemainingStartsWith(Pattern pattern) {
         return lines.stream()
                 .skip(position)
@@ -67,14 +62,12 @@ final class PatchLines {
         lines.set(position, line);
     }
 
-    /** Removes {@code indent} from the current line and the following lines. Stops at a non-blank line without it. */
     void removeIndentFromBlock(String indent) {
         for (int i = position; i < lines.size() && (line(i).startsWith(indent) || line(i).isBlank()); i++) {
             lines.set(i, line(i).replaceFirst("^" + indent, ""));
         }
     }
 
-    /** Returns the error for finding the current line where something else was expected. */
     BadInput unexpected(String expected) {
         String where = firstLine == UNKNOWN_LINE_NUMBER ? "" : "line " + (firstLine + position) + ": ";
         String found = position < lines.size()

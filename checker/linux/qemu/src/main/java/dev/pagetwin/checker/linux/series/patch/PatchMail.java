@@ -17,15 +17,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * One mail of a series, decoded with {@code git mailsplit} and {@code git mailinfo}. A plain diff is treated as a mail
- * whose subject is its file name. The diff's character set is not decoded: its string has one character for each byte.
+ * One mail of a series. A plain diff counts as a mail whose subject is its file name.
  *
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
- * @param baseCommit the commit ID in the mail's {@code base-commit} line, or empty
- * @param diff the text to apply, normally what follows the commit message
- * @param diffLine the number of the line in the user's file at which {@code diff} starts; 0 if unknown, as for a mail
- *     in base64
+ * @param diff not decoded: it has one character for each byte
+ * @param diffLine the line in the user's file at which {@code diff} starts; 0 if unknown, as for a mail in base64
  */
 record PatchMail(
         SubjectLine subject,
@@ -35,23 +32,17 @@ record PatchMail(
         String baseCommit,
         String diff,
         int diffLine) {
-    /** A message ID, in angle brackets. */
     private static final Pattern ID = Pattern.compile("<[^<>\\s]+>");
-    /** A {@code +++} line that a hunk follows. */
     private static final Pattern FILE_WITH_HUNK = Pattern.compile("(?m)^\\+\\+\\+ .*\n@@ -");
-    /** The start of an mbox, or of a mail's first header. */
     private static final Pattern MAIL_START = Pattern.compile("From |[\\w-]+: ");
 
-    /** Matches at the start of a text whose first line ends in CRLF. */
     private static final Pattern FIRST_LINE_WITH_CRLF = Pattern.compile("[^\n]*\r\n");
 
     /** The part of a Date header such as {@code 5 Jan 2026 12:00:00 +0100}. */
     private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
 
-    /** The commit ID in a line such as {@code base-commit: 1a2b3c4}. */
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
-    /** Splits the contents of an mbox, a mail or a diff into mails, and decodes them. */
     static List<PatchMail> split(Git git, String fileName, String input) throws IOException {
         // If the first line ends in CRLF, a mailer or an editor has converted all line ends, so convert them back.
         // Otherwise any CR belongs to a patched file, and must stay.
@@ -81,11 +72,8 @@ record PatchMail(
     }
 
     /**
-     * Decodes one mail with {@code git mailinfo}. That command prints the mail's main headers. It writes the commit
-     * message to the file {@code message}, and the rest to the file {@code diff}. With {@code -k} it keeps the
-     * subject's prefix, such as {@code [PATCH v2 1/3]}.
-     *
-     * @param wholeFile the text of the file that holds this mail, in which the diff's line number is looked up
+     * {@code git mailinfo} prints the main headers, and writes the commit message and the rest to two files. With
+     * {@code -k} it keeps the subject's prefix.
      */
     private static PatchMail decode(Git git, String fileName, String mail, String wholeFile) throws IOException {
         Subprocess.Result decoded = git.run(mail, "mailinfo", "-k", "--encoding=UTF-8", "message", "diff");
@@ -112,7 +100,6 @@ record PatchMail(
         return ID.matcher(headers).results().map(MatchResult::group).toList();
     }
 
-    /** Returns the text to apply, given the two parts into which git has split a mail. */
     private static String diffIn(String message, String afterMessage) {
         // git does not recognise an indented diff, and leaves it in the message. So if git found no diff, use the
         // message.
@@ -124,12 +111,12 @@ record PatchMail(
         if (hasSeparator) {
             return afterMessage;
         }
-        // Without that line, git splits at the first intact file header. If the header of the first file is damaged,
-        // that file's hunks thus land in the message. Keep them, so that DiffParser sees them.
+        // Without that line, git splits at the first intact file header. Keep the hunks of a damaged one, for
+        // DiffParser to see.
         return FILE_WITH_HUNK.matcher(message).find() ? message + afterMessage : afterMessage;
     }
 
-    /** Returns the number of the line at which {@code part} starts in {@code text}, from 1; or 0 if it is not there. */
+    /** Counts from 1. Returns 0 if {@code part} is not in {@code text}. */
     private static int lineOf(String part, String text) {
         int offset = text.indexOf(part);
         if (offset < 0) {
@@ -139,18 +126,15 @@ record PatchMail(
         return 1 + (int) newlinesBefore;
     }
 
-    /** Returns the value of a mail's header with its continuation lines, or an empty string. */
     private static String header(String mail, String name) {
         int end = mail.indexOf("\n\n");
-        // The headers end at the first empty line. Join each header with its indented continuation lines.
         String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
-        // Match the rest of the line after "name:". The flags mean: ignore case (i), ^ matches at the start of each
-        // line (m), and only \n ends a line (d).
+        // With the flag d, only \n ends a line.
         return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded)
                 .strip();
     }
 
-    /** Parses a Date header. Unreadable dates are all equal, so such mails keep the order of the input. */
+    /** Unreadable dates are all equal, so such mails keep the order of the input. */
     private static Instant date(String header) {
         String date = firstMatch(DATE, header);
         try {
@@ -161,7 +145,6 @@ record PatchMail(
         }
     }
 
-    /** Returns the first match of a pattern, or an empty string. */
     private static String firstMatch(Pattern pattern, String text) {
         return pattern.matcher(text)
                 .results()
@@ -174,7 +157,6 @@ record PatchMail(
         return Diff.occursIn(diff);
     }
 
-    /** Whether this mail replies to the other, directly or not. */
     boolean hasAncestor(PatchMail other) {
         return references.contains(other.id);
     }

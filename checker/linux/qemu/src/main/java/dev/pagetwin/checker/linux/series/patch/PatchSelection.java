@@ -12,15 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Chooses the patches to apply from a set of mails, such as an mbox from a mailing list's archive. Besides the patches,
- * such a set has cover letters, reviews, and often several revisions (v1, v2, ...) of the series.
- *
- * <ol>
- *   <li>The mails are grouped into threads by their message IDs. Subjects are not used for that, since the input
- *       may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
- *   <li>A {@link MailThread} finds the latest version of each patch in one thread.
- *   <li>The {@link Notes} record, for the user, the mails that are left out.
- * </ol>
+ * Chooses the patches to apply from a set of mails, and notes those left out. Threads are found by message IDs, since
+ * the input may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
  */
 final class PatchSelection {
     private static final int MAX_NUMBERS_NAMED = 5;
@@ -28,8 +21,7 @@ final class PatchSelection {
     private PatchSelection() {}
 
     /**
-     * Returns the patches to apply. They keep the order of the input, except that the patches of one thread are sorted
-     * by their numbers.
+     * Keeps the order of the input, except that the patches of one thread are sorted by their numbers.
      *
      * @throws BadInput if a series is incomplete, since a PASS would be taken for that of the whole series
      */
@@ -43,8 +35,7 @@ final class PatchSelection {
                     new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latestVersions(candidates);
 
-            // The chosen patches fill the positions that they had in the input, but in the order of their numbers. If
-            // the input has 2/2 at position 4 and 1/2 at position 7, then 1/2 goes to position 4 and 2/2 to position 7.
+            // The chosen patches fill the positions that they had in the input, but in the order of their numbers.
             Iterator<PatchMail> inSeriesOrder = latest.iterator();
             for (int position : positions) {
                 PatchMail mail = mails.get(position);
@@ -68,7 +59,6 @@ final class PatchSelection {
         return List.copyOf(patchByPosition.values());
     }
 
-    /** Tells the user that a mail is not applied. All replies without a diff share one entry. */
     private static void noteLeftOut(PatchMail mail, Notes notes) {
         boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
         notes.add(
@@ -76,10 +66,7 @@ final class PatchSelection {
                 isDiscussion ? "replies without a diff" : mail.subject().text());
     }
 
-    /**
-     * Returns whether a mail is a cover letter (0/N), and the input also has patches of its series. A diff in such a
-     * letter only compares two revisions, and must not be applied.
-     */
+    /** A diff in the cover letter of other patches only compares two revisions, and must not be applied. */
     private static boolean isCoverLetterOfOthers(PatchMail mail, List<PatchMail> mails) {
         return mail.subject().isCoverLetter()
                 && mails.stream()
@@ -87,12 +74,8 @@ final class PatchSelection {
                         .anyMatch(other -> other.number() > 0 && other.isInSameRevisionAs(mail.subject()));
     }
 
-    /**
-     * Groups the mails into threads by their message IDs. Returns each thread as a sorted list of indexes into {@code
-     * mails}.
-     */
+    /** Returns each thread as a sorted list of indexes into {@code mails}. */
     private static List<List<Integer>> groupIntoThreads(List<PatchMail> mails) {
-        // A thread so far: all message IDs that its mails have or refer to, and the positions of those mails.
         record PartialThread(Set<String> ids, List<Integer> positions) {}
         List<PartialThread> threads = new ArrayList<>();
         for (int i = 0; i < mails.size(); i++) {
@@ -101,7 +84,6 @@ final class PatchSelection {
             if (!mails.get(i).id().isEmpty()) {
                 joined.ids().add(mails.get(i).id());
             }
-            // The mail starts as a thread of its own. Merge into it each earlier thread that shares an ID with it.
             for (Iterator<PartialThread> earlier = threads.iterator(); earlier.hasNext(); ) {
                 PartialThread thread = earlier.next();
                 if (!Collections.disjoint(thread.ids(), joined.ids())) {

@@ -8,17 +8,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Checks the lines of a patch that lie outside its diffs, so that no change is lost silently. {@link DiffParser} passes
- * each such line to this class. The line is usually prose, such as the commit message. But it may be a piece of a diff
- * that a mail program has damaged. There are three outcomes:
- *
- * <ul>
- *   <li>A line that is evidently the remains of a diff is refused with a {@link BadInput}.
- *   <li>A line that only might be a lost change is collected, for a note to the user.
- *   <li>Any other line is skipped.
- * </ul>
- *
- * <p>The patterns are matched at the start of a line, and each line includes its newline.
+ * Checks the lines of a patch outside its diffs, so that no change is lost silently. The evident remains of a damaged
+ * diff are refused, and a line that only might be a lost change is noted.
  */
 final class ProseChecker {
     /** The header of a hunk in the format of {@code diff -c}, such as {@code *** 1,5 ****}. */
@@ -33,7 +24,6 @@ final class ProseChecker {
     /** For example {@code 3 +1,4 @@}. */
     private static final Pattern HUNK_HEADER_WITHOUT_START = Pattern.compile("[-+\\d, ]*\\d @@");
 
-    /** Any line that names the file of a diff. */
     private static final Pattern FILE_HEADER = Pattern.compile("Index: |diff |--- |\\+\\+\\+ ");
 
     /** A command of an ed script or of a plain diff, such as {@code 12,14c12}. */
@@ -45,18 +35,14 @@ final class ProseChecker {
     /** Prose that starts with a plus or minus: an item of a list, or a signature such as {@code -Andrew}. */
     private static final Pattern BULLET_OR_NAME = Pattern.compile("[-+] \\w|-\\p{Alpha}+\\s*$");
 
-    /** A line of a diffstat, such as {@code mm/swap.c | 3 ++-}. A shortened or renamed path does not match. */
+    /** A line such as {@code mm/swap.c | 3 ++-}. A shortened or renamed path does not match. */
     private static final Pattern DIFFSTAT = Pattern.compile(" \\w[\\w./-]* +\\| +\\d+ [-+]+\\s*$");
 
-    /**
-     * A line with a leading plus or minus, other than a {@code ---} header. The flag (?s) lets a dot match the newline.
-     */
     private static final String ADDED_OR_DELETED_LINE = "(?s)(?!--- )[-+].*";
 
-    /** An indented line that is not blank, as the context lines of a hunk are. */
     private static final String CONTEXT_LINE = "(?s)[ \t]+\\S.*";
 
-    /** Where a line stands. The closer it is to a hunk, the more likely it is a piece of that hunk. */
+    /** The closer a line is to a hunk, the more likely it is a piece of that hunk. */
     private enum Place {
         /** In a commit message or a signature, which may hold anything. */
         MESSAGE,
@@ -69,10 +55,8 @@ final class ProseChecker {
     private final PatchLines lines;
     private final List<String> possiblyLostChanges = new ArrayList<>();
 
-    /** The files that a diffstat names. */
     private final Set<String> diffstatPaths = new TreeSet<>();
 
-    /** Where the current line stands, relative to the last hunk. */
     private Place place = Place.MESSAGE;
 
     private boolean hasSeenBinaryPatch;
@@ -81,11 +65,7 @@ final class ProseChecker {
         this.lines = lines;
     }
 
-    /**
-     * Checks the current line, and moves past it.
-     *
-     * @throws BadInput if the line is evidently the remains of a diff
-     */
+    /** @throws BadInput if the line is evidently the remains of a diff */
     void checkAndSkipLine() {
         refuseOtherFormats();
         refuseDamagedHeaders();
@@ -135,7 +115,6 @@ final class ProseChecker {
         return lines.current().strip().matches("Only in \\S+: \\S+");
     }
 
-    /** Refuses an ed script, a context diff, and a binary diff without its contents. */
     private void refuseOtherFormats() {
         String text = lines.current().strip();
         // A line such as "12c12" is taken for an ed command only directly after a file's header.
@@ -150,7 +129,6 @@ final class ProseChecker {
         }
     }
 
-    /** Refuses a hunk header that is damaged or has no file, and a {@code ---} line without its {@code +++} line. */
     private void refuseDamagedHeaders() {
         if (lines.currentStartsWith(DiffParser.HUNK_HEADER)) {
             // DiffParser consumes every hunk that follows a file header or another hunk. This hunk was left over, so it
@@ -184,7 +162,6 @@ final class ProseChecker {
         };
     }
 
-    /** Refuses, collects or ignores a line that comes after a hunk and has a leading plus or minus. */
     private void checkPlusOrMinusOutsideHunk() {
         if (place == Place.DIRECTLY_AFTER_HUNK || looksLikeChangedCode()) {
             String expected = "no change outside a hunk; the hunk header above is damaged, or counts too few lines";
@@ -195,7 +172,6 @@ final class ProseChecker {
         }
     }
 
-    /** Whether the current line, which has a leading plus or minus, is evidently code and not prose. */
     private boolean looksLikeChangedCode() {
         // Kernel code has a tab directly after the plus or minus.
         if (lines.current().startsWith("\t", 1)) {
@@ -211,12 +187,10 @@ final class ProseChecker {
         return followsContext || isReplacedByNextLine;
     }
 
-    /** Notes that the current line directly follows the last hunk of a file. */
     void noteEndOfHunks() {
         place = Place.DIRECTLY_AFTER_HUNK;
     }
 
-    /** Whether the current line is in a commit message or a signature, and does not follow a hunk. */
     boolean isInMessage() {
         return place == Place.MESSAGE;
     }
@@ -225,11 +199,9 @@ final class ProseChecker {
         return hasSeenBinaryPatch;
     }
 
-    /** Returns the skipped lines that might be lost changes, and then the files that have a diffstat but no diff. */
     List<String> possiblyLostChanges(Set<String> pathsWithDiff) {
         List<String> changes = new ArrayList<>(possiblyLostChanges);
-        // A file in the diffstat may have lost its diff. But people also edit a patch and leave the diffstat, so this
-        // is only a note.
+        // Only a note, since people also edit a patch and leave the diffstat.
         for (String path : diffstatPaths) {
             if (!pathsWithDiff.contains(path)) {
                 changes.add("the diffstat of " + path + ", which has no diff");

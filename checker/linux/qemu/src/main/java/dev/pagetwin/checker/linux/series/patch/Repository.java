@@ -12,30 +12,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Reads a patch series from a git checkout: a range of commits, or the uncommitted changes. It writes nothing to the
- * checkout.
- *
- * <p>The result goes to a {@link Versions}, which first gets the <i>base</i>, the kernel before the series, and then
- * each patch. The base is given as the files in which it differs from the disk, and a patch as the files that it
- * changes. Both are maps from a path to an {@link Overlay.Entry}, which holds the file's type and whole text.
- */
+/** Reads a range of commits, or the uncommitted changes, into a {@link Versions}. It writes nothing to the checkout. */
 final class Repository {
-    /**
-     * The untracked files that count as part of the uncommitted changes: sources and build files, such as swap.c or
-     * Kconfig.debug, but not Makefile.orig or Makefile.rej.
-     */
+    /** The untracked files that count as uncommitted changes. */
     private static final Pattern SOURCE =
             Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
 
     private final Git git;
-    /** What is being read, in words for the user. Error messages start with it. */
     private final String name;
 
-    /**
-     * Copies the checkout's index to the temporary directory of {@code git}. All commands use that copy, since even
-     * {@code git diff} may write to the index.
-     */
+    /** Works on a copy of the checkout's index, since even {@code git diff} may write to it. */
     Repository(Git git, String name) throws IOException {
         this.git = git;
         this.name = name;
@@ -46,7 +32,6 @@ final class Repository {
         }
     }
 
-    /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
     void addUncommittedChangesTo(Versions versions) throws IOException {
         boolean hasCommits =
                 git.run(Git.NO_INPUT, "rev-parse", "--verify", "HEAD").succeeded();
@@ -72,7 +57,6 @@ final class Repository {
         }
     }
 
-    /** Whether an untracked file is part of the kernel's sources, and no output of a build or of pagetwin. */
     private static boolean isNewSourceFile(Path tree, String path) {
         if (!SOURCE.matcher(path).matches()) {
             return false;
@@ -83,7 +67,7 @@ final class Repository {
     }
 
     /**
-     * Adds each commit of the range as a patch. A merge counts as a single patch.
+     * A merge counts as a single patch.
      *
      * @throws BadInput if the range is empty or unknown
      */
@@ -95,8 +79,7 @@ final class Repository {
         String baseCommit = commits.getFirst().id() + "^";
         String lastCommit = commits.getLast().id();
         Map<String, Overlay.Entry> base = filesThatDifferFromDisk(baseCommit);
-        // That comparison with the disk ignores untracked files. A file that the range adds may be on disk but
-        // untracked, and the base must list it as absent. Comparing with the last commit finds such files.
+        // The comparison with the disk ignores untracked files. One that the range adds must be absent from the base.
         base.putAll(filesThatDiffer(baseCommit, /* otherCommit= */ lastCommit));
         versions.setBase(base);
         for (Commit commit : commits) {
@@ -107,7 +90,6 @@ final class Repository {
 
     private record Commit(String id, String subject) {}
 
-    /** Returns the commits of the range, the oldest first. */
     private List<Commit> commitsIn(String range) throws IOException {
         // For "A...B", git log would also list the commits that only A has. The series is those that only B has.
         String twoDotRange = range.replace("...", "..");
@@ -130,17 +112,14 @@ final class Repository {
                 .toList();
     }
 
-    /** Returns the files of {@code commit} that differ from the disk. */
     private Map<String, Overlay.Entry> filesThatDifferFromDisk(String commit) throws IOException {
         return oldSideOfDiff(commit);
     }
 
-    /** Returns the files of {@code commit} that differ from {@code otherCommit}. */
     private Map<String, Overlay.Entry> filesThatDiffer(String commit, String otherCommit) throws IOException {
         return oldSideOfDiff(commit, otherCommit);
     }
 
-    /** Runs {@code git diff} on the commits, and returns the files that it lists, as the first commit has them. */
     private Map<String, Overlay.Entry> oldSideOfDiff(String... commits) throws IOException {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
@@ -157,13 +136,11 @@ final class Repository {
         return contents(changed);
     }
 
-    /** A file of a commit, with the ID of its contents. */
     private record Blob(String path, Overlay.Kind kind, String id) {}
 
     /**
-     * Reads the contents of all these files with a single {@code git cat-file}. For each file, git prints a line with
-     * the size, then the contents, and then a newline. For an unknown ID, it prints only a line that ends in "missing".
-     * A file of the kind DELETED does not exist in the commit, so it always gets that line.
+     * For each file, {@code git cat-file} prints a line with the size, the contents, and a newline. For an unknown ID,
+     * as of a DELETED file, it prints only a line that ends in "missing".
      */
     private Map<String, Overlay.Entry> contents(List<Blob> wanted) throws IOException {
         String ids = wanted.stream().map(blob -> blob.id() + "\n").collect(Collectors.joining());
@@ -187,7 +164,6 @@ final class Repository {
         return files;
     }
 
-    /** Converts a git file mode, with the colon that {@code git diff --raw} puts before it. */
     private static Overlay.Kind kind(String mode) {
         return switch (mode) {
             case ":000000" -> Overlay.Kind.DELETED;

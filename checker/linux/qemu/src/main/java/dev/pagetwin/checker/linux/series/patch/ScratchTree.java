@@ -17,27 +17,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Applies the diffs of a patch series as {@code patch -p1} does, in a temporary directory. A file is copied there from
- * the user's tree when a diff first names it, so the user's tree is never written.
- *
- * <p>Diffs are untrusted. The paths in a diff are checked before it is applied, and the directory is checked
- * afterwards. So no diff can write outside the directory by {@code ..} or through a symbolic link.
+ * Applies diffs as {@code patch -p1} does, to copies of the user's files. Diffs are untrusted, so their paths are
+ * checked before and the directory afterwards: none can write outside it by {@code ..} or through a symbolic link.
  */
 final class ScratchTree {
     /** git's file mode for a symbolic link. */
     private static final String SYMLINK_MODE = "120000";
 
     private final Path userTree;
-    /** The temporary directory. It holds {@link #workTree}, and the input and output files of GNU patch and git. */
     private final Path scratch;
-    /** The directory with the copied files, in which the diffs are applied. */
     private final Path workTree;
-    /** Collects remarks for the user, such as a hunk that needed fuzz, or a line that was ignored. */
     private final Notes notes;
-    /**
-     * The paths that the diffs have named so far. Each of these files has been copied already, unless the user's tree
-     * does not have it.
-     */
     private final Set<Path> pathsOfAllDiffs = new HashSet<>();
 
     ScratchTree(Path userTree, Path scratch, Notes notes) throws IOException {
@@ -47,10 +37,7 @@ final class ScratchTree {
         this.notes = notes;
     }
 
-    /**
-     * Whether a path is relative, and has no component {@code ..} or {@code .git}. This looks only at the text of the
-     * path, and not at symbolic links.
-     */
+    /** Looks only at the text of the path, and not at symbolic links. */
     static boolean staysInside(String path) {
         try {
             return !path.isEmpty()
@@ -62,8 +49,7 @@ final class ScratchTree {
     }
 
     /**
-     * Applies a diff. Returns the new state of each file that the diff names, by its path: its content, or that it is
-     * deleted.
+     * Returns the new state of each file that the diff names.
      *
      * @throws BadInput if a path leaves the tree, or if the diff does not apply. The message has one line for each
      *     failed hunk
@@ -81,7 +67,6 @@ final class ScratchTree {
         return readPatchedFiles(pathsOfDiff);
     }
 
-    /** Returns the paths of a diff, after checking that none leaves the tree by its name or through a link. */
     private Set<Path> checkedPaths(Diff diff) {
         Set<Path> pathsOfDiff = new HashSet<>();
         for (String path : diff.paths()) {
@@ -108,10 +93,6 @@ final class ScratchTree {
         return new BadInput("the path " + path + " is not a source file inside the tree");
     }
 
-    /**
-     * Copies a file from the user's tree, if it exists there, when a diff names it for the first time. Later diffs find
-     * the patched copy.
-     */
     private void copyFromTreeOnce(Path path) throws IOException {
         boolean isFirstMention = pathsOfAllDiffs.add(path);
         if (isFirstMention && Versions.readEntry(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
@@ -121,9 +102,8 @@ final class ScratchTree {
     }
 
     /**
-     * Reads the patched files, following no link. Throws if the directory has a file that no diff has named. Such a
-     * file means that GNU patch or git has read a path differently from our parser, and has written to an unchecked
-     * path.
+     * Follows no link. A file that no diff has named means that GNU patch or git has read a path differently from our
+     * parser, and has written to an unchecked one.
      */
     private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> pathsOfDiff) throws IOException {
         Set<Path> filesInWorkTree;
@@ -145,7 +125,7 @@ final class ScratchTree {
         return files;
     }
 
-    /** Applies a binary diff with git, since GNU patch cannot apply it, and returns the errors. */
+    /** GNU patch cannot apply a binary diff. Returns the errors. */
     private List<String> gitApply(Diff diff) throws IOException {
         Subprocess.Result result =
                 new Git(workTree, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");

@@ -13,32 +13,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the patch series that the user has named, and works out the kernel's files after each patch. This is the entry
- * point of the package.
- *
- * <ul>
- *   <li>Commits and uncommitted changes come from the checkout, through {@link Repository}.
- *   <li>Mails and diffs are read by {@link PatchFiles}. {@link PatchSelection} chooses their latest versions, and
- *       {@link ScratchTree} applies those to temporary copies of the files that they touch.
- * </ul>
- *
- * <p>In both cases {@link Versions} collects the files into a {@link Series}.
+ * Reads the series that the user has named: commits through {@link Repository}, and mails through {@link PatchFiles},
+ * {@link PatchSelection} and {@link ScratchTree}.
  */
 public final class SeriesReader {
-    /** The number of digits of a commit ID that notes show. */
     private static final int SHORT_ID_DIGITS = 12;
 
-    /** The user's kernel tree. */
     private final Path tree;
-    /** A temporary directory. */
     private final Path scratch;
-    /** Runs git in {@link #scratch}, to decode mails and to compare texts. */
     private final Git gitInScratch;
-    /** Runs git in {@link #tree}, to read its commits. */
     private final Git gitInTree;
 
     private final Versions versions;
-    /** Collects remarks for the user, such as a mail that was left out. */
     private final Notes notes = new Notes();
 
     private SeriesReader(Path tree, Path scratch) {
@@ -92,7 +78,7 @@ public final class SeriesReader {
         return versions.toSeries(name, notes.lines(), gitInScratch);
     }
 
-    /** Whether the source is like {@code A..B} or {@code COMMIT^!}. Two dots before a slash are a path, not a range. */
+    /** Two dots before a slash are a path, not a range. */
     private static boolean isGitRange(String source) {
         return source.matches(".*\\.\\.(?!/).*") || source.matches(".*\\^!");
     }
@@ -105,11 +91,8 @@ public final class SeriesReader {
     }
 
     /**
-     * Chooses the patches among some mails, checks their {@code base-commit} lines, and applies them.
-     *
-     * @param name the name of the source, for messages
-     * @param groups the mails. Patches are chosen and sorted only within a group. Usually there is one group, but each
-     *     file of a quilt series is its own group, so that the files keep their order.
+     * Patches are chosen and sorted only within a group. Each file of a quilt series is its own group, so that the
+     * files keep their order.
      */
     private void chooseAndApply(String name, List<List<PatchMail>> groups) throws IOException {
         List<PatchMail> series = groups.stream()
@@ -142,8 +125,7 @@ public final class SeriesReader {
                 Diff diff = Diff.parse(mail.diff(), mail.diffLine());
                 versions.addPatch(title, copy.apply(diff));
             } catch (BadInput e) {
-                // Add the notes to the error. They often show the cause, such as another base commit or a patch that
-                // was left out.
+                // The notes often show the cause, such as another base commit or a patch that was left out.
                 throw new BadInput(Stream.concat(
                                 e.lines().stream().map(line -> where + ": " + line),
                                 notes.lines().stream().map(note -> name + ": " + note))
@@ -152,9 +134,6 @@ public final class SeriesReader {
         }
     }
 
-    /**
-     * Compares the tree's HEAD with the commit in a mail's base-commit line. Adds a note unless their files are equal.
-     */
     private void noteIfBaseDiffers(String commit) throws IOException {
         String shortId = commit.substring(0, Math.min(commit.length(), SHORT_ID_DIGITS));
         if (!isCheckout()) {

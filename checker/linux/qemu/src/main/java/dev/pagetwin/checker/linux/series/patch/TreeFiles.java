@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 
 /** Tells a kernel's sources from the other files that collect in a working tree. */
 public final class TreeFiles {
-    /** The name of the complete report of a check. */
     public static final String REPORT = "pagetwin-report.txt";
 
     private TreeFiles() {}

@@ -16,20 +16,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * Collects the versions of the kernel, and turns them into a {@link Series}. The first version is the <i>base</i>, the
- * kernel before any patch, and each patch adds one more. A version is kept as an {@link Overlay}: the files in which it
- * differs from the user's tree on disk.
- */
+/** Collects the base and the kernel after each patch, and turns them into a {@link Series}. */
 final class Versions {
-    /** The entry for a file that does not exist. */
     static final Overlay.Entry ABSENT = new Overlay.Entry(Overlay.Kind.DELETED, /* text= */ "");
 
-    /** The user's kernel tree. */
     private final Path tree;
     /** The files in which the latest version differs from the user's tree. */
     private final SortedMap<String, Overlay.Entry> current = new TreeMap<>();
-    /** The paths that any patch has named. */
+
     private final Set<String> touched = new TreeSet<>();
 
     private final List<Series.Patch> patches = new ArrayList<>();
@@ -39,7 +33,7 @@ final class Versions {
         this.tree = tree;
     }
 
-    /** Reads a file or a symbolic link without following it. Returns {@link #ABSENT} for anything else. */
+    /** Follows no link, and returns {@link #ABSENT} for anything but a file or a link. */
     static Overlay.Entry readEntry(Path file) throws IOException {
         if (Files.isSymbolicLink(file)) {
             return new Overlay.Entry(
@@ -53,18 +47,16 @@ final class Versions {
                 Files.readString(file, ISO_8859_1));
     }
 
-    /** Sets the files of the base, before the first patch. Without this call the base is the user's tree. */
+    /** Call it before the first patch. Without it, the base is the user's tree. */
     void setBase(Map<String, Overlay.Entry> files) throws IOException {
         base = update(files);
     }
 
-    /** Adds a patch, given the new contents of the files that it touches. */
     void addPatch(String subject, Map<String, Overlay.Entry> files) throws IOException {
         touched.addAll(files.keySet());
         patches.add(new Series.Patch(subject, update(files)));
     }
 
-    /** Applies new file contents to the current version, and returns how that differs from the user's tree. */
     private Overlay update(Map<String, Overlay.Entry> files) throws IOException {
         for (var file : files.entrySet()) {
             if (file.getValue().equals(readEntry(tree.resolve(file.getKey())))) {
@@ -76,7 +68,6 @@ final class Versions {
         return new Overlay(new TreeMap<>(current));
     }
 
-    /** Returns the finished series, with the hunks between the base and the last version. */
     Series toSeries(String description, List<String> notes, Git git) throws IOException {
         List<Series.FileChange> changes = new ArrayList<>();
         for (String path : touched) {
@@ -90,7 +81,7 @@ final class Versions {
         return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);
     }
 
-    /** Returns the hunks between two texts, which must differ. For differing files, {@code git diff} exits with 1. */
+    /** The texts must differ. {@code git diff} then exits with 1. */
     private static List<Series.Hunk> hunks(Git git, String before, String after) throws IOException {
         Files.writeString(git.directory().resolve("before"), before, ISO_8859_1);
         Files.writeString(git.directory().resolve("after"), after, ISO_8859_1);
@@ -115,13 +106,11 @@ final class Versions {
                 .toList();
     }
 
-    /** Parses a well-formed hunk header, such as {@code @@ -12,3 +12,4 @@}. */
     static Series.Hunk parseHunkHeader(String header) {
         String[] words = header.split(" ");
         return new Series.Hunk(startOf(words[1]), countOf(words[1]), startOf(words[2]), countOf(words[2]));
     }
 
-    /** Returns the first line of a range such as {@code -12,3}. */
     private static int startOf(String range) {
         return Integer.parseInt(range.substring(1).split(",")[0]);
     }

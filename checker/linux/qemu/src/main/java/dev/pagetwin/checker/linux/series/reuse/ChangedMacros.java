@@ -7,28 +7,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells whether a C file must be preprocessed again after a patch has changed some headers.
- *
- * <p>Most C files start with the same precompiled headers, the <i>common headers</i>. This class compares the macros
- * that the common headers define in the <i>base</i>, the kernel without the patch, and in the patched kernel. The rest
- * of a C file gives the same output as before, unless it uses a changed macro or reads a changed header, or the
- * patch adds a macro or a header.
+ * Tells whether the code after a C file's common headers must be preprocessed again. It must if it uses a changed macro
+ * or reads a changed header, or if the patch adds a macro or a header.
  */
 public final class ChangedMacros {
-    /** The macros of the base's common headers: the parameters and body of each, by its name. */
     private final Map<String, String> baseMacros;
-    /** The names of the macros that were changed or removed. */
     private final Set<String> changed = new HashSet<>();
 
-    /**
-     * Whether the patch adds a macro. We know only which macros a file has used in the base, and not its other words.
-     * So any file may contain the new macro's name.
-     */
+    /** Only a file's macros are known, not its other words, so any file may contain a new macro's name. */
     private final boolean hasNewMacro;
 
-    /**
-     * Compares the macros of the common headers in the two kernels. Each argument is an output of {@code gcc -E -dM}.
-     */
+    /** Each argument is an output of {@code gcc -E -dM}. */
     public ChangedMacros(String baseDefinitions, String patchedDefinitions) {
         baseMacros = parse(baseDefinitions);
         Map<String, String> patchedMacros = parse(patchedDefinitions);
@@ -58,19 +47,14 @@ public final class ChangedMacros {
         return macros;
     }
 
-    /** Returns the name in a {@code #define} or {@code #undef} line. */
     private static String macroName(String directive) {
         Lexer lexer = new Lexer(directive.substring(directive.indexOf(' ') + 1));
         return lexer.next() ? lexer.text() : "";
     }
 
     /**
-     * Returns whether a file must be preprocessed again.
-     *
-     * @param baseOutput the file's output of {@code gcc -E -dU} in the base. It has a {@code #define} line for each
-     *     macro that the file expands or tests. It has an {@code #undef} line for each macro that the file tests and
-     *     finds undefined. And it has a line marker, such as {@code # 1 "mm/swap.h" 1}, for each header that the file
-     *     reads.
+     * {@code baseOutput} is from {@code gcc -E -dU}: a {@code #define} for each macro that the file expands or tests,
+     * an {@code #undef} for each that it finds undefined, and a line marker for each header that it reads.
      */
     public boolean mayAffect(String baseOutput, ChangedHeaders headers) {
         if (hasNewMacro || headers.hasNewFile()) {

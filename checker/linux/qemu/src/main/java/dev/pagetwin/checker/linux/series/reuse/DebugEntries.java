@@ -7,29 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in the section {@code .debug_info} of an object file. If a patch only moves code to other
- * lines, the old object file can be reused once its line numbers are corrected. {@link MovedLines} supplies the new
- * numbers. The section holds the lines at which functions are declared and at which calls were inlined. See section 7.5
- * of DWARF 5.
- *
- * <p>The section is a list of entries. Each starts with the code of an <em>abbreviation</em> in {@code .debug_abbrev},
- * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
- * an <em>implicit constant</em> is stored in the abbreviation itself.
- *
- * <p>Numbers are overwritten in place. If a new number does not fit, {@link MustCompile} is thrown, which means that
- * the object cannot be reused. The constants are named as in the standard, without {@code DW_}.
+ * Corrects the line numbers in {@code .debug_info} in place, or throws {@link MustCompile} if one does not fit. See
+ * section 7.5 of DWARF 5, whose constants are named here without {@code DW_}. An entry's values follow the code of its
+ * abbreviation, except that an implicit constant is stored in {@code .debug_abbrev}.
  */
 final class DebugEntries {
-    /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
 
-    /** A code of 0 ends the list of abbreviations. Likewise, an ID of 0 ends the attributes of one abbreviation. */
+    /** Ends the list of abbreviations, and the attributes of each. */
     private static final int END_OF_LIST = 0;
 
-    /** The largest value of the one-byte form. */
     private static final int MAX_DATA1 = 0xff;
 
-    /** The largest value of the two-byte form. */
     private static final int MAX_DATA2 = 0xffff;
 
     /** The size of the header of a DWARF 5 compilation unit, after which its entries begin. */
@@ -59,27 +48,19 @@ final class DebugEntries {
     private static final int FORM_IMPLICIT_CONST = 0x21;
 
     /**
-     * An attribute of an abbreviation.
-     *
-     * @param id an {@code AT_} constant
-     * @param form a {@code FORM_} constant
-     * @param constantOffset where an implicit constant is in {@code .debug_abbrev}
-     * @param constant the implicit constant, or 0 for another form
+     * {@code constantOffset} is where an implicit constant is in {@code .debug_abbrev}. For other forms,
+     * {@code constant} is 0.
      */
     private record Attribute(int id, int form, int constantOffset, int constant) {}
 
-    /** The section {@code .debug_info}. */
     private final ByteBuffer entries;
-    /** The section {@code .debug_abbrev}. */
     private final ByteBuffer abbreviations;
-    /** The paths of the source files, by their numbers. */
     private final List<String> files;
 
-    /** Gives the new number of each line of each source file. */
     private final MovedLines moved;
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
-    /** The new line numbers that have been written to implicit constants. */
+
     private final Map<Attribute, Integer> writtenConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
@@ -89,7 +70,6 @@ final class DebugEntries {
         this.moved = moved;
     }
 
-    /** Corrects every line number of the section. */
     void renumber() throws MustCompile {
         DwarfUnit.requireOnlyOneIn(entries);
         Map<Integer, List<Attribute>> attributesByCode = readAbbreviations();
@@ -103,7 +83,6 @@ final class DebugEntries {
         }
     }
 
-    /** Reads all abbreviations, and returns the attributes of each by its code. */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
         for (int code = Leb128.readUnsigned(abbreviations);
@@ -129,10 +108,7 @@ final class DebugEntries {
         return new Attribute(id, form, constantOffset, constant);
     }
 
-    /**
-     * Reads the values of one entry, and corrects its line numbers. The attribute for the file comes before the
-     * attribute for the line, so the file is known by the time that the line is read.
-     */
+    /** The attribute for the file comes before that for the line. */
     private void renumberEntry(int entryOffset, List<Attribute> attributes) throws MustCompile {
         int file = NO_FILE;
         for (Attribute attribute : attributes) {
@@ -151,10 +127,7 @@ final class DebugEntries {
         fileByEntry.put(entryOffset, file);
     }
 
-    /**
-     * Reads the value of an attribute. Returns the value if it is a number of at most 32 bits. Any other value is
-     * skipped, and gives 0.
-     */
+    /** Any value but a number of at most 32 bits is skipped, and gives 0. */
     private int readValue(Attribute attribute) throws MustCompile {
         return switch (attribute.form) {
             // These two forms take no bytes in the entry.
@@ -182,16 +155,11 @@ final class DebugEntries {
         return length + 1;
     }
 
-    /** Skips a value that is not needed, and returns 0 in its place. */
     private int skip(int bytes) {
         entries.position(entries.position() + bytes);
         return 0;
     }
 
-    /**
-     * Overwrites the value of a line attribute. The value is at {@code offset} in {@code .debug_info}, except that an
-     * implicit constant is in the abbreviation.
-     */
     private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
         if (attribute.form == FORM_DATA1 && line <= MAX_DATA1) {
             entries.put(offset, (byte) line);
@@ -205,10 +173,7 @@ final class DebugEntries {
         }
     }
 
-    /**
-     * Whether a new line number can be stored in an implicit constant. All entries with the same abbreviation share the
-     * constant, so they must all need the same number. That number must also take as many bytes as the old number.
-     */
+    /** All entries of an abbreviation share the constant, so they must all need the same number, of the old length. */
     private boolean constantCanHold(Attribute attribute, int line) {
         int lineOfEarlierEntries = writtenConstants.getOrDefault(attribute, line);
         return lineOfEarlierEntries == line

@@ -7,18 +7,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Builds one top-level {@link Declaration} of preprocessed C from its tokens, and notices where the declaration ends.
- * This is no C parser: it only counts brackets and looks for a few patterns.
- *
- * <p>The declarations are compared before and after a change to a header. If only unused declarations have changed, the
- * old object file is reused. Two things can make that wrong, so the builder watches for them:
- *
- * <ul>
- *   <li>Some constructs affect the object even if the declaration is unused, such as {@code __attribute__((used))}.
- *   <li>{@code int a = __COUNTER__;} may get another value when a header changes, and the comparison would not see
- *       that. The reason is that gcc was told to expand {@code __COUNTER__} to a placeholder, {@link
- *       Preprocessed#COUNTER}, and not to a number.
- * </ul>
+ * Builds one {@link Declaration} from its tokens, by counting brackets and looking for a few patterns. It watches for
+ * two things that would make reuse wrong: constructs that affect the object even if unused, such as
+ * {@code __attribute__((used))}, and values of {@code __COUNTER__}, which the placeholder {@link Preprocessed#COUNTER}
+ * hides.
  */
 final class DeclarationBuilder {
     private static final Set<String> ASM = Set.of("asm", "__asm", "__asm__");
@@ -27,35 +19,27 @@ final class DeclarationBuilder {
     private static final Set<String> ATTRIBUTES_WITH_EFFECT = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
 
-    /** The source file in which the declaration begins. */
     private final String file;
 
     private final int firstLine;
-    /** The latest line of {@link #file} that has given a token. */
     private int lastLine;
 
-    /** All tokens so far, each followed by a space. */
     private final StringBuilder text = new StringBuilder();
-    /** The length of the {@link #text} up to the top-level opening brace; 0 until that brace is read. */
+    /** 0 until the top-level opening brace is read. */
     private int headLength;
-    /** Where the source lines begin in {@link #text}. It is only compared, and never parsed. */
+
     private final StringBuilder layout = new StringBuilder();
 
-    /** The identifiers and keywords so far, and the strings in attributes. */
     private final Set<String> mentions = new HashSet<>();
-    /** The names of the structs, unions and enums that the declaration defines. C calls such a name a tag. */
     private final List<String> definedTags = new ArrayList<>();
 
-    /** The tokens outside all brackets, such as <code>int f ( {</code>. They tell what kind of declaration this is. */
     private final DeclarationOutline outline = new DeclarationOutline();
 
     private final BracketNesting nesting = new BracketNesting();
     /** Looks for a statement such as {@code extern int v;} in a function, which gcc applies to the whole file. */
     private final InnerDeclarationFinder innerDeclarations = new InnerDeclarationFinder();
 
-    /** Whether there is a pragma, a top-level asm, or one of the {@link #ATTRIBUTES_WITH_EFFECT}. */
     private boolean hasConstructWithEffect;
-    /** Whether a value of {@code __COUNTER__} may reach the object's code or data. */
     private boolean usesCounter;
 
     DeclarationBuilder(String file, int line) {
@@ -64,7 +48,6 @@ final class DeclarationBuilder {
         lastLine = line;
     }
 
-    /** Notes in the {@link #layout} that the next tokens come from this source line. */
     void moveTo(String currentFile, int line) {
         if (!currentFile.equals(file)) {
             // For example "17 a.h:9 ": from offset 17 on, the text is from line 9 of a.h.
@@ -81,13 +64,11 @@ final class DeclarationBuilder {
         }
     }
 
-    /** Adds a whole {@code #pragma} line. */
     void addPragma(String line) {
         text.append(line).append('\n');
         hasConstructWithEffect = true;
     }
 
-    /** Adds an identifier, a keyword or a number. */
     void addWord(String word) {
         if (word.equals("__attribute__") || word.equals("__attribute")) {
             nesting.beginAttribute();
@@ -110,8 +91,8 @@ final class DeclarationBuilder {
     }
 
     /**
-     * Whether a word would be a number made from {@code __COUNTER__}. If the counter is 7, that holds for {@code 7},
-     * {@code 7UL} and {@code 0x7}. In {@code __UNIQUE_ID_x7}, the counter only makes a name unique.
+     * If the counter is 7, this holds for {@code 7}, {@code 7UL} and {@code 0x7}. In {@code __UNIQUE_ID_x7} it only
+     * makes a name unique.
      */
     private static boolean hasCounterAsValue(String word) {
         return isNumber(word) ? word.contains(Preprocessed.COUNTER) : word.startsWith(Preprocessed.COUNTER);
@@ -121,7 +102,6 @@ final class DeclarationBuilder {
         return Character.isDigit(word.charAt(0));
     }
 
-    /** Adds a string or character literal, with its quotes. */
     void addLiteral(String literal) {
         if (nesting.isDirectlyInAsm()) {
             // The literal is the text of an asm statement, or a constraint or clobber.
@@ -132,8 +112,8 @@ final class DeclarationBuilder {
             return;
         }
         if (nesting.isInAttributeArguments()) {
-            // An attribute such as alias("f") names a function in a string. Record the string without its quotes.
-            // The string is meant for the compiler, as in error("..."), so a counter in it does not count as data.
+            // An attribute such as alias("f") names a function in a string. Such strings are for the compiler, so a
+            // counter in one is no data.
             mentions.add(literal.substring(1, literal.length() - 1));
         } else {
             usesCounter |= literal.contains(Preprocessed.COUNTER);
@@ -158,7 +138,6 @@ final class DeclarationBuilder {
         return nesting.isAtTopLevel() && (symbol == ';' || (symbol == '}' && outline.isFunctionDefinition()));
     }
 
-    /** Handles a top-level opening brace. */
     private void beginBody() {
         headLength = text.length();
         if (outline.endsWithTagAndBrace()) {
@@ -166,7 +145,6 @@ final class DeclarationBuilder {
         }
     }
 
-    /** Adds a token of any kind to the text. Unless it belongs to an attribute, passes it on to be analysed. */
     private void append(String token) {
         text.append(token).append(' ');
         if (!nesting.isAnywhereInAttribute()) {
@@ -177,20 +155,14 @@ final class DeclarationBuilder {
         }
     }
 
-    /**
-     * Returns the finished declaration.
-     *
-     * @param identifierPool a pool through which equal identifiers share one string, which saves most of the memory
-     */
+    /** Through {@code identifierPool}, equal identifiers share one string, which saves most of the memory. */
     Declaration build(Map<String, String> identifierPool) {
         List<String> pooledMentions = new ArrayList<>(mentions);
         pooledMentions.replaceAll(word -> identifierPool.computeIfAbsent(word, first -> first));
         // A function's name reaches the object, in kallsyms and through __func__. So does __COUNTER__ in that name.
         boolean counterInName =
                 outline.isFunctionDefinition() && outline.functionName().contains(Preprocessed.COUNTER);
-        // The head is the text before the body, or the whole text if there is no body.
         int finalHeadLength = headLength == 0 ? text.length() : headLength;
-        // A declaration is removable if it has no effect while it is unused. An empty name means "not removable".
         boolean affectsObjectIfUnused = hasConstructWithEffect || innerDeclarations.hasFoundExternOrPrototype();
         String nameIfRemovable = affectsObjectIfUnused ? "" : outline.nameIfRemovable();
         return new Declaration(

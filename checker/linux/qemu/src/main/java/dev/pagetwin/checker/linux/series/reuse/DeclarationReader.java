@@ -11,39 +11,24 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Splits output of {@code gcc -E} into top-level {@link Declaration}s, for {@link Preprocessed.Parser}.
- *
- * <p>The output consists of code, pragmas and <em>line markers</em> such as {@code # 12 "mm/swap.h" 2}, which give the
- * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
- * each declaration ends. Rare syntax that could be misread throws {@link MustCompile}, so that the object is compiled
- * and not reused.
- *
- * <p>The parser cuts the output into pieces, and mostly gives each piece to a reader of its own. So it can keep the
- * result for a header, and {@link #append} it to every output that includes that header.
+ * Splits output of {@code gcc -E} into top-level {@link Declaration}s. Rare syntax that could be misread throws
+ * {@link MustCompile}, so that the object is compiled and not reused.
  */
 final class DeclarationReader {
-    /** The characters that may form an operator of several characters, such as {@code ->} or {@code <<=}. */
     private static final String OPERATORS = "+-<>=&|!/%^.:";
-    /**
-     * C's digraphs {@code <%}, {@code %>}, {@code <:} and {@code :>}. They are other spellings of braces and square
-     * brackets, and would upset the counting of brackets.
-     */
+    /** C's other spellings of braces and square brackets, which would upset the counting of brackets. */
     private static final Pattern DIGRAPH = Pattern.compile("<[%:]|[%:]>");
 
-    /** Turns gcc's name of a file into its path in the kernel tree. */
     private final UnaryOperator<String> treePath;
-    /** A pool of identifiers, which all declarations share. */
     private final Map<String, String> identifierPool;
 
     private final List<Declaration> declarations = new ArrayList<>();
-    /** The files that the line markers have named. */
     private final Set<String> files = new HashSet<>();
 
-    /** The declaration that is being read, or null between declarations. */
+    /** Null between declarations. */
     private @Nullable DeclarationBuilder openDeclaration;
-    /** The source file of the line that is being read. */
+
     private String file = "";
-    /** The number, in {@link #file}, of the line that is being read. */
     private int line;
 
     DeclarationReader(UnaryOperator<String> treePath, Map<String, String> identifierPool) {
@@ -51,7 +36,7 @@ final class DeclarationReader {
         this.identifierPool = identifierPool;
     }
 
-    /** Reads the next piece of the output, which consists of whole lines. */
+    /** A piece consists of whole lines. */
     void read(String piece) throws MustCompile {
         for (String text : piece.split("\n")) {
             if (text.startsWith("#")) {
@@ -63,19 +48,16 @@ final class DeclarationReader {
         }
     }
 
-    /** Takes over what another reader has found in the next piece, including a declaration that it has left open. */
     void append(DeclarationReader other) {
         declarations.addAll(other.declarations);
         files.addAll(other.files);
         openDeclaration = other.openDeclaration;
     }
 
-    /** Whether the text so far ends in the middle of a declaration. */
     boolean isInsideDeclaration() {
         return openDeclaration != null;
     }
 
-    /** The file that the latest line marker in {@link #read} has named. */
     String currentFile() {
         return file;
     }
@@ -89,8 +71,8 @@ final class DeclarationReader {
     }
 
     /**
-     * Reads a line marker or a pragma. Skips {@code #define} and {@code #undef} lines, in which gcc's option {@code
-     * -dU} lists the macros that were used.
+     * Skips {@code #define} and {@code #undef} lines, in which gcc's option {@code -dU} lists the macros that were
+     * used.
      */
     private void readDirective(String text) {
         if (text.startsWith("# ")) {
@@ -113,7 +95,6 @@ final class DeclarationReader {
 
     private void readCode(String text) throws MustCompile {
         if (openDeclaration != null && !text.isBlank()) {
-            // Tell the builder on which line its declaration goes on.
             openDeclaration.moveTo(file, line);
         }
         Lexer lexer = new Lexer(text);
@@ -132,14 +113,13 @@ final class DeclarationReader {
         }
     }
 
-    /** Whether a word ends in R and a quote follows, as in {@code R"(text)"}. The lexer cannot read such a string. */
+    /** The lexer cannot read a string such as {@code R"(text)"}. */
     private static boolean mayStartRawString(String text, int endOfWord) {
         return text.startsWith("R\"", endOfWord - 1);
     }
 
     private void readPunctuation(Lexer lexer) throws MustCompile {
-        // Join adjacent operator characters into one token. Otherwise "a++ + b" and "a + ++b" would give the same
-        // tokens.
+        // Otherwise "a++ + b" and "a + ++b" would give the same tokens.
         lexer.joinAdjacent(OPERATORS);
         String token = lexer.text();
         // The lexer returns a quote as punctuation only if it has no closing quote.
@@ -161,7 +141,6 @@ final class DeclarationReader {
         return possible && DIGRAPH.matcher(operators).find();
     }
 
-    /** Returns the declaration that is being read, and starts one if there is none. */
     private DeclarationBuilder currentDeclaration() {
         if (openDeclaration == null) {
             openDeclaration = new DeclarationBuilder(file, line);

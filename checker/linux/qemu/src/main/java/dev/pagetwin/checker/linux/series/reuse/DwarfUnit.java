@@ -9,7 +9,6 @@ final class DwarfUnit {
 
     private DwarfUnit() {}
 
-    /** Refuses a debug section unless it is a single unit of 32-bit DWARF 5. */
     static void requireOnlyOneIn(ByteBuffer section) throws MustCompile {
         // A unit starts with its length, which does not count that field itself.
         if (section.getInt(0) != section.limit() - Integer.BYTES || section.getChar(VERSION_OFFSET) != DWARF_VERSION) {

@@ -10,13 +10,8 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
 /**
- * An editable copy of an object file, which must be relocatable, little-endian ELF64. {@link MovedLines} uses it to
- * correct line numbers, so that the object need not be compiled again. If the file has a format that this class does
- * not understand, {@link MustCompile} is thrown.
- *
- * <p>Constants such as {@code SH_OFFSET} are the offsets of fields, here {@code sh_offset}, in the structs of
- * {@code elf.h}. Fields of 16 bits are read with {@code getChar}, which is unsigned. Of a 64-bit field, only the low 32
- * bits are read.
+ * An editable copy of a relocatable, little-endian ELF64 object; any other format throws {@link MustCompile}. The
+ * constants are offsets in the structs of {@code elf.h}. Of a 64-bit field, only the low 32 bits are read.
  */
 final class ElfObject {
     /** The magic number, then ELFCLASS64 and ELFDATA2LSB. */
@@ -51,9 +46,7 @@ final class ElfObject {
     private static final int ST_VALUE = 8;
 
     private final ByteBuffer file;
-    /** The section headers, as views of {@link #file}. */
     private final List<ByteBuffer> headers = new ArrayList<>();
-    /** The name of each section, in the same order. */
     private final List<String> names = new ArrayList<>();
 
     ElfObject(byte[] contents) throws MustCompile {
@@ -71,7 +64,6 @@ final class ElfObject {
         }
     }
 
-    /** Reads a string that ends in a NUL. */
     private static String readString(ByteBuffer file, int start) {
         int end = start;
         while (file.get(end) != 0) {
@@ -97,16 +89,15 @@ final class ElfObject {
         return (header.getInt(SH_FLAGS) & flag) != 0;
     }
 
-    /** Returns the contents of a section. Writing to them changes this object. */
+    /** Writing to the result changes this object. */
     ByteBuffer section(String name) throws MustCompile {
         ByteBuffer header = header(name);
         return file.slice(header.getInt(SH_OFFSET), header.getInt(SH_SIZE)).order(file.order());
     }
 
     /**
-     * Returns the strings that a section points to, such as the file names in {@code __bug_table}. Each key is the
-     * offset of a pointer in the section. The pointers are found through the section's relocations. Pointers to code
-     * are skipped, and all other pointers are assumed to point to strings.
+     * Returns the strings that a section's relocations point to, by the pointer's offset. Every pointer that is not to
+     * code is assumed to point to a string.
      */
     Map<Integer, String> stringReferences(String section) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
@@ -127,11 +118,8 @@ final class ElfObject {
     }
 
     /**
-     * Returns the bytes of the file, with new contents for a section. The result consists of the old file, then the new
-     * contents, and then a new table of section headers. The section's old contents stay in the file, unused. This
-     * object is changed on the way, and must not be used afterwards.
-     *
-     * @param newOffset maps an offset in the old contents to the offset in the new contents, for moving the relocations
+     * Returns the old file, followed by a section's new contents and a new section table. This object must not be used
+     * afterwards. {@code newOffset} moves the relocations.
      */
     byte[] withSectionReplaced(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
@@ -139,7 +127,6 @@ final class ElfObject {
             relocations.putLong(entry + R_OFFSET, newOffset.applyAsInt(relocations.getInt(entry + R_OFFSET)));
         }
         header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
-        // The section table must be aligned, so round its offset up to a multiple of 8 bytes.
         int endOfContents = file.limit() + contents.length;
         int sectionTableOffset = Math.ceilDiv(endOfContents, Long.BYTES) * Long.BYTES;
         ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)

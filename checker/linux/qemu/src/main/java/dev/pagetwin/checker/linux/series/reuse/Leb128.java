@@ -2,10 +2,7 @@ package dev.pagetwin.checker.linux.series.reuse;
 
 import java.nio.ByteBuffer;
 
-/**
- * LEB128, DWARF's encoding of numbers in a variable number of bytes. Each byte holds seven bits of the value, the
- * lowest first, and its top bit says that another byte follows.
- */
+/** DWARF's encoding of numbers: seven bits in each byte, the lowest first, and a top bit if another byte follows. */
 final class Leb128 {
     private static final int BITS_PER_BYTE = 7;
     private static final int VALUE_MASK = 0x7f;
@@ -28,7 +25,6 @@ final class Leb128 {
         int start = in.position();
         int value = readUnsigned(in);
         int unusedBits = Math.max(0, Integer.SIZE - BITS_PER_BYTE * (in.position() - start));
-        // Extend the sign from the highest bit that was read.
         return (value << unusedBits) >> unusedBits;
     }
 

@@ -7,19 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in the section {@code .debug_line} of an object file. If a patch only moves code to other
- * lines, the old object file can be reused once its line numbers are corrected. {@link MovedLines} supplies the new
- * numbers. Only the format of the GNU assembler is understood. For any other format, {@link MustCompile} says that the
- * object cannot be reused.
- *
- * <p>The section has a header with the source files, and then a program for a small state machine (section 6.2 of DWARF
- * 5). The program's instructions change the registers {@code file} and {@code line}. Some instructions also emit a row
- * of the line table, which maps an address to the current file and line.
- *
- * <p>This class runs the program and copies it. Each row has a <i>shift</i>, the distance by which its source line has
- * moved. The program changes {@code line} only in relative steps, so a shift carries over to all later rows. Where the
- * shift changes, this class inserts an instruction that adds the difference to {@code line}. For example, if four rows
- * have the shifts 0, 3, 3 and 0, it inserts "add 3" before the second row, and "add -3" before the fourth.
+ * Corrects the line numbers in {@code .debug_line} (section 6.2 of DWARF 5), in the GNU assembler's format only. The
+ * program changes {@code line} in relative steps, so a row's <i>shift</i> carries over to all later rows. For rows with
+ * the shifts 0, 3, 3 and 0, this inserts "add 3" before the second and "add -3" before the fourth.
  */
 final class LineProgram {
     private static final String SECTION = ".debug_line";
@@ -35,15 +25,9 @@ final class LineProgram {
     private static final int INITIAL_FILE = 1;
     private static final int INITIAL_LINE = 1;
 
-    /**
-     * The expected description of the directory table. The bytes say that it has 1 column, which is the path (1) in the
-     * form DW_FORM_line_strp (0x1f).
-     */
+    /** One column: the path (1) as DW_FORM_line_strp (0x1f). */
     private static final byte[] DIRECTORY_FORMAT = {1, 1, 0x1f};
-    /**
-     * The expected description of the file table. The bytes say that it has 2 columns: the path (1) as
-     * DW_FORM_line_strp (0x1f), and the index of its directory (2) as DW_FORM_udata (0x0f).
-     */
+    /** Two columns: the path (1) as DW_FORM_line_strp (0x1f), and its directory (2) as DW_FORM_udata (0x0f). */
     private static final byte[] FILE_FORMAT = {2, 1, 0x1f, 2, 0x0f};
 
     // The opcodes, named as in the standard. END_SEQUENCE is the second opcode of an EXTENDED instruction.
@@ -55,12 +39,10 @@ final class LineProgram {
     private static final int END_SEQUENCE = 1;
 
     private final ElfObject object;
-    /** The old section. Its position is the next byte to read. */
     private final ByteBuffer in;
 
     private final List<String> files = new ArrayList<>();
 
-    /** The state machine's register for the number of the source file. */
     private int file = INITIAL_FILE;
     /** The state machine's register for the line, in the old program. */
     private int line = INITIAL_LINE;
@@ -72,19 +54,16 @@ final class LineProgram {
         in = object.section(SECTION);
     }
 
-    /** Reads the header of an object's line table, so that {@link #files} and {@link #renumber} can be called. */
     static LineProgram read(ElfObject object) throws MustCompile {
         LineProgram program = new LineProgram(object);
         program.readHeader();
         return program;
     }
 
-    /** The paths of the source files, by their numbers in the debug information. */
     List<String> files() {
         return files;
     }
 
-    /** Reads the tables of directories and files, and stops at the program's first instruction. */
     private void readHeader() throws MustCompile {
         DwarfUnit.requireOnlyOneIn(in);
         // The header holds only references to the paths, which are stored in another section.
@@ -103,15 +82,11 @@ final class LineProgram {
         }
     }
 
-    /**
-     * Returns the header's field opcode_base, which divides the opcodes into three kinds. Opcode 0 is EXTENDED. The
-     * opcodes from 1 to opcode_base - 1 are called standard, and all higher opcodes are called special.
-     */
+    /** The field opcode_base. Opcodes from 1 up to it are standard, and the rest are special. */
     private int firstSpecialOpcode() {
         return in.get(OPCODE_BASE_OFFSET);
     }
 
-    /** Checks that a table has the expected columns, and returns its number of rows. */
     private int readTableSize(byte[] format) throws MustCompile {
         for (byte expected : format) {
             if (in.get() != expected) {
@@ -121,7 +96,7 @@ final class LineProgram {
         return Leb128.readUnsigned(in);
     }
 
-    /** Reads a reference to a path. In an object that is not linked yet, its relocation says which string it means. */
+    /** In an object that is not linked yet, a reference's relocation says which string it means. */
     private String readPath(Map<Integer, String> pathByReferenceOffset) throws MustCompile {
         String path = pathByReferenceOffset.get(in.position());
         if (path == null) {
@@ -135,10 +110,6 @@ final class LineProgram {
         in.position(in.position() + count);
     }
 
-    /**
-     * Returns the bytes of the whole object file, with an {@code ADVANCE_LINE} inserted before each row at which the
-     * shift changes.
-     */
     byte[] renumber(MovedLines moved) throws MustCompile {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         // The new offset of each old byte, for moving the relocations.
@@ -159,7 +130,6 @@ final class LineProgram {
         return object.withSectionReplaced(SECTION, program.array(), offset -> newOffsets[offset]);
     }
 
-    /** Copies the old bytes from {@code start} up to the next byte to read, and records their new offsets. */
     private void copyReadBytes(int start, ByteArrayOutputStream out, int[] newOffsets) {
         for (int offset = start; offset < in.position(); offset++) {
             newOffsets[offset] = out.size();
@@ -167,7 +137,6 @@ final class LineProgram {
         }
     }
 
-    /** Inserts an {@code ADVANCE_LINE} if the current row's line has moved by another distance than the last row's. */
     private void adjustShift(MovedLines moved, ByteArrayOutputStream out) throws MustCompile {
         int wantedShift = moved.newLineNumber(files.get(file), line) - line;
         if (wantedShift != shift) {

@@ -6,12 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in an object file, so that the object can be reused after a patch to headers. An edit to a
- * header shifts the inline functions below the edit. An object that uses such a function keeps its code, but its debug
- * information and its table of BUG and WARN sites need the new line numbers.
- *
- * <p>{@link TranslationUnit} calls {@link #add} for each function and variable that can affect the object. Then
- * {@link #applyTo} corrects the object. {@link MustCompile} is thrown whenever the object cannot be reused.
+ * Corrects the line numbers in a reused object. An edit to a header shifts the inline functions below it: their code
+ * stays, but the debug information and the table of BUG and WARN sites need the new lines.
  */
 public final class MovedLines {
     /** In {@code struct bug_entry}, the 16-bit line number directly follows the 4-byte pointer to the file's name. */
@@ -19,7 +15,6 @@ public final class MovedLines {
 
     private record Place(String path, int line) {}
 
-    /** The headers that the patch changes. */
     private final ChangedHeaders headers;
     /** For each old line that {@link #add} has recorded, its new number minus its old number. */
     private final Map<Place, Integer> shifts = new HashMap<>();
@@ -29,8 +24,6 @@ public final class MovedLines {
     }
 
     /**
-     * Records that a declaration, which had the lines {@code old}, now starts at the line {@code newFirst}.
-     *
      * @throws MustCompile if the declaration has moved in a file that the patch does not change, or if it shares an old
      *     line with another declaration that has moved by a different distance
      */
@@ -50,12 +43,7 @@ public final class MovedLines {
         }
     }
 
-    /**
-     * Returns the new number of a line.
-     *
-     * @param file the name of the source file, as the object spells it
-     * @throws MustCompile if the line is in a changed header, but in no declaration that was passed to {@link #add}
-     */
+    /** @throws MustCompile if the line is in a changed header, but in no declaration that was passed to {@link #add} */
     int newLineNumber(String file, int line) throws MustCompile {
         String path = headers.treePath(file);
         if (!headers.contains(path)) {
@@ -69,8 +57,6 @@ public final class MovedLines {
     }
 
     /**
-     * Returns a copy of an ELF object with the new lines in its line table, its debug entries and its bug table.
-     *
      * @throws MustCompile if the object has an unknown format or no room for a new number, or if
      *     {@link #newLineNumber} throws it
      */
@@ -95,7 +81,6 @@ public final class MovedLines {
 
     private void renumberBugs(ElfObject object) throws MustCompile {
         ByteBuffer table = object.section("__bug_table");
-        // Each entry of the table points to a file name. The map's keys are the offsets of those pointers in the table.
         Map<Integer, String> fileNames = object.stringReferences("__bug_table");
         for (Map.Entry<Integer, String> fileName : fileNames.entrySet()) {
             int lineOffset = fileName.getKey() + BUG_LINE_OFFSET;

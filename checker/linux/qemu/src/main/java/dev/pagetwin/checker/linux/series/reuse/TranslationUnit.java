@@ -12,31 +12,21 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells whether an object file can be reused after a patch to headers. A unit holds the C declarations that the
- * compiler sees for one object, and knows which of them are <em>live</em>, that is, can affect the object. A static
- * inline function, a prototype or an extern variable is normally <em>removable</em>: it is live only if a live
- * declaration mentions its name. All other declarations are always live.
- *
- * <p>Two units with the same live declarations give the same code and data. {@link #requireSameCodeAs} makes
- * that comparison.
- *
- * <p>Most C files start with the same headers. These are analysed only once, as a unit of their own. That unit is the
- * <em>prefix</em> of each file's unit.
+ * The declarations that the compiler sees for one object. Two units with the same <em>live</em> declarations give the
+ * same code and data. A removable declaration is live only if a live one mentions its name, and all others always are.
+ * The common headers are analysed once, as each unit's <em>prefix</em>.
  */
 public final class TranslationUnit {
 
-    /** The unit of the headers that precede this code; null if there is no prefix. */
     private final @Nullable TranslationUnit prefix;
     /** All declarations in order, including those of the prefix. */
     private final List<Declaration> declarations = new ArrayList<>();
-    /** The indexes of the live declarations. */
+
     private final BitSet live = new BitSet();
 
     /** The files that this unit reads after its prefix. */
     private final Set<String> files;
-    /**
-     * The indexes of the removable declarations after the prefix, by name. They become live if the name is mentioned.
-     */
+
     private final Map<String, List<Integer>> indexesByName = new HashMap<>();
     /** The names that live declarations mention, except for the names that the prefix has recorded already. */
     private final Set<String> liveNames = new HashSet<>();
@@ -46,7 +36,6 @@ public final class TranslationUnit {
         this.files = files;
     }
 
-    /** Returns the unit of some code that follows {@code prefix}, or that stands alone if that is null. */
     public static TranslationUnit of(@Nullable TranslationUnit prefix, Preprocessed code) {
         TranslationUnit unit = new TranslationUnit(prefix, code.files());
         if (prefix != null) {
@@ -69,12 +58,10 @@ public final class TranslationUnit {
         return unit;
     }
 
-    /** Whether a live declaration of this unit or its prefix mentions a name. */
     private boolean isMentionedByLiveCode(String name) {
         return liveNames.contains(name) || (prefix != null && prefix.isMentionedByLiveCode(name));
     }
 
-    /** Marks the declarations at these indexes as live, then the declarations whose names they mention, and so on. */
     private void markLive(Deque<Integer> pending) {
         while (!pending.isEmpty()) {
             int index = pending.remove();
@@ -90,7 +77,6 @@ public final class TranslationUnit {
         }
     }
 
-    /** Returns the changed headers that this unit or its prefix reads. */
     public Set<String> changedHeadersRead(ChangedHeaders headers) {
         Set<String> read = prefix == null ? new HashSet<>() : prefix.changedHeadersRead(headers);
         files.stream().filter(headers::contains).forEach(read::add);
@@ -98,9 +84,8 @@ public final class TranslationUnit {
     }
 
     /**
-     * Checks that the patch has left the live declarations the same, and returns how their lines have moved.
+     * Checks that the live declarations are the same as in {@code base}, and returns how their lines have moved.
      *
-     * @param base the unit of the same C file without the patch
      * @throws MustCompile if the object cannot be reused, since the live code may differ by more than its position
      */
     public MovedLines requireSameCodeAs(TranslationUnit base, ChangedHeaders headers) throws MustCompile {
@@ -116,7 +101,6 @@ public final class TranslationUnit {
             throw new MustCompile("uses other declarations");
         }
         MovedLines moved = new MovedLines(headers);
-        // Walk the live declarations of both units in step.
         int baseIndex = -1;
         for (int index = live.nextSetBit(0); index >= 0; index = live.nextSetBit(index + 1)) {
             baseIndex = base.live.nextSetBit(baseIndex + 1);

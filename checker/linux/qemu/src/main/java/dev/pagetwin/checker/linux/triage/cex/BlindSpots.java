@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Says why a generated C program may miss the failure that it is meant to reproduce. That program, a
- * {@link CReproducer}, runs without pagetwin, and so sees only what a process can see. For example, "a process cannot
- * see what a TLB may hold". A reproducer with such a <i>blind spot</i> reports SKIP instead of a pass.
+ * Says why a {@link CReproducer}, which sees only what a process can see, may miss its failure. It then reports SKIP
+ * instead of a pass.
  */
 final class BlindSpots {
-    /** The result if there is no blind spot. */
     static final String NONE = "";
 
     private static final String PAGE_TABLES_HIDDEN = "user space cannot see page tables: use pagetwin linux replay";
@@ -24,12 +22,10 @@ final class BlindSpots {
     /** The start of the kernel's reports of a bad page, which taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
 
-    /** The invariants of the Java model whose violation makes a process read a wrong value. */
     private static final Set<String> INVARIANTS_SEEN_BY_READS = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
 
     private BlindSpots() {}
 
-    /** Returns why the reproducer may miss a failure that was recorded on a kernel, or {@link #NONE}. */
     static String ofKernelFailure(Finding finding) {
         Failure failure = finding.failure();
         boolean hasWrongValue = failure.mismatch() != null;
@@ -50,10 +46,7 @@ final class BlindSpots {
         // The reproducer notices a wrong value, the death of a process, and a program that ends before its last call.
         boolean hasSomethingToCheck =
                 hasWrongValue || failure.kind() == Failure.Kind.PROCESS_DIED || Regression.isEarlyEnd(failure);
-        // The source is the check that has found the failure. Three of the names need explaining:
-        //   OBSERVATION checks what a process sees,
-        //   BASE compares a run with a run on the kernel without the patch,
-        //   MONITOR checks the rules for changing page tables and flushing TLBs.
+        // OBSERVATION checks what a process sees, and MONITOR the rules for page tables and TLBs.
         return switch (failure.source()) {
             case OBSERVATION, BASE -> hasSomethingToCheck ? NONE : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES_HIDDEN;
@@ -74,19 +67,12 @@ final class BlindSpots {
         return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin linux replay" : NONE;
     }
 
-    /**
-     * Whether a crash is sure to taint the kernel or to stop it, which is how the reproducer notices a crash. Warnings
-     * and oopses taint it. A report that is merely logged may not.
-     */
+    /** The reproducer notices a crash only if it taints or stops the kernel. A report that is merely logged may not. */
     private static boolean taintsKernel(Failure crash) {
         boolean isOnlyLogged = crash.kind() == Failure.Kind.REPORT || crash.kind() == Failure.Kind.STACK_DUMP;
         return !isOnlyLogged || crash.subject().startsWith(BAD_PAGE);
     }
 
-    /**
-     * Returns why the reproducer may miss a failure that was found in the Java model of Linux, or {@link #NONE}. The
-     * failure is given as the names of the invariants that it violates.
-     */
     static String ofInvariants(List<String> violatedInvariants) {
         if (violatedInvariants.stream().anyMatch(INVARIANTS_SEEN_BY_READS::contains)) {
             return NONE;

@@ -20,22 +20,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It can make
- * any call, unlike the short reproducers of the package {@code repro}. But it misses some failures: see
- * {@link BlindSpots}.
- *
- * <p>Normally pagetwin runs on the host, and sends system calls to the <i>executor</i>, a C program in the guest. The
- * reproducer consists of the executor's headers, generated tables, and reproducer.c, which takes the host's place. The
- * tables list the calls, the values to check, and the <i>leak counters</i>: kernel counters that must not keep growing
- * when the calls are repeated.
- *
- * <p>The failure comes either from a real kernel, or from the <i>model</i>, pagetwin's Java implementation of Linux's
- * memory management.
+ * Writes the <i>long</i> C reproducer of a failure, which runs as init without pagetwin. Unlike the short ones of
+ * {@code repro}, it can make any call, but it has {@link BlindSpots}. It consists of the executor's headers, generated
+ * tables, and reproducer.c, which takes the host's place.
  */
 public final class CReproducer {
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
 
-    /** The page size that a reproducer for the model assumes. */
     private static final int MODEL_PAGE_SIZE = 4096;
 
     /** The counters of what the model can leak: saved tags, which come from kmalloc-128, swap slots and pages. */
@@ -43,10 +34,7 @@ public final class CReproducer {
 
     private CReproducer() {}
 
-    /**
-     * Returns the reproducer for a failure that was found on a kernel. The reproducer first applies the kernel settings
-     * that the user gave with {@code --set}, and then looks for the recorded failure.
-     */
+    /** The reproducer first applies the settings that the user gave with {@code --set}. */
     public static String of(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
@@ -82,9 +70,7 @@ public final class CReproducer {
     }
 
     /**
-     * Returns the reproducer for a counterexample of the model. The model's steps are translated to calls that should
-     * make a real kernel take the same steps, and the result of each read is checked. The reproducer assumes a kernel
-     * with 4K pages and every feature.
+     * For a counterexample of the model. The reproducer assumes a kernel with 4K pages and every feature.
      *
      * @throws Untranslatable if user space cannot cause a step, or the program could expose another process's memory
      */
@@ -95,7 +81,6 @@ public final class CReproducer {
         Capabilities kernel =
                 new Capabilities(/* release= */ "", MODEL_PAGE_SIZE, /* missing= */ Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
-        // The divergence is the counterexample's failure: where the model first departs from its specification.
         List<String> violatedInvariants = cex.divergence().broken();
         boolean leaks = violatedInvariants.stream().anyMatch(StepReplay.LEAK_PROPERTIES::contains);
         List<String> notes = new ArrayList<>(List.of(
@@ -117,9 +102,8 @@ public final class CReproducer {
     }
 
     /**
-     * Whether a counterexample may let a process see stale data or tags, or those of another process, either through a
-     * bug or with ptrace. No reproducer is written for it, since the program could serve as an exploit. A
-     * counterexample whose shortened tags cannot rule that out gets none either.
+     * No reproducer is written if a process may see stale or foreign data or tags, since it could serve as an exploit.
+     * The same holds if shortened tags cannot rule that out.
      */
     private static boolean couldExposeOtherOwner(Counterexample cex) {
         return cex.divergence().leaksInformation()
@@ -128,11 +112,6 @@ public final class CReproducer {
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance);
     }
 
-    /**
-     * Assembles the file from these parts, in order: the comment, the protocol header (the constants that the host and
-     * the executor share), reproducer.h, the tables, the executor's other headers, and reproducer.c with the entry
-     * point {@code start()}.
-     */
     private static String source(ReproducerTables tables, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + ReproducerComment.of(tables, notes));
         for (String line :
@@ -151,7 +130,6 @@ public final class CReproducer {
         return text.append(executorFile("reproducer.c")).toString();
     }
 
-    /** One of the executor's source files, without its licence line. */
     private static String executorFile(String name) {
         return CSources.EXECUTOR.body(name).replace(LICENSE, "\n");
     }

@@ -12,19 +12,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.IntFunction;
 
-/**
- * Lists the numbered calls of a failing program, for {@link KernelCexText}. A "!" marks the failing call.
- *
- * <p>In a race, a first call is preempted after a delay, and further calls run in a second thread. A race is shown in
- * two columns, one for each thread.
- */
+/** Lists the numbered calls of a failing program. A "!" marks the failing call, and a race has two columns. */
 final class CallListing {
-    /** The width of each of the two columns of a race. */
     private static final int COLUMN_WIDTH = (KernelCexText.WIDTH - " | ".length()) / 2;
 
     private final Program program;
 
-    /** The number of the failing call. Calls are numbered from 1. */
+    /** Counted from 1. */
     private final int failingCall;
 
     CallListing(Finding finding) {
@@ -32,7 +26,6 @@ final class CallListing {
         this.failingCall = finding.failure().call();
     }
 
-    /** Lists all calls, without locations in the kernel's source. */
     List<String> allCalls() {
         List<String> lines = new ArrayList<>();
         int number = 1;
@@ -47,7 +40,6 @@ final class CallListing {
         return lines;
     }
 
-    /** Lists only the races, with locations in the kernel's source; see {@link KernelCexText#races}. */
     List<String> races(IntFunction<KernelCexText.PreemptionSite> locationsOfCall) {
         List<String> lines = new ArrayList<>();
         int index = 0;
@@ -64,11 +56,7 @@ final class CallListing {
     }
 
     /**
-     * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
-     *
-     * @param number the number of the first call
-     * @param preemptedAfter the first call's last known source location before the preemption, or empty
-     * @param goesOnTo that call's first known source location after the preemption, or empty
+     * The first call is on the left. {@code preemptedAfter} and {@code goesOnTo} are its source locations, or empty.
      */
     private List<String> raceLines(Step step, int number, String preemptedAfter, String goesOnTo) {
         String divider = "-".repeat(COLUMN_WIDTH) + "-+-" + "-".repeat(COLUMN_WIDTH);
@@ -85,7 +73,6 @@ final class CallListing {
         return lines;
     }
 
-    /** The lines that name a source location in the left column; none if it is not known. */
     private static List<String> locationLines(String verb, String location) {
         return location.isEmpty()
                 ? List.of()
@@ -94,7 +81,6 @@ final class CallListing {
                         .toList();
     }
 
-    /** Formats a call with its number, and with a "!" if it is the failing call. */
     private List<String> callLines(Call call, int number, int width) {
         return Wrap.words(
                 String.format(Locale.ROOT, "%s%3d  ", number == failingCall ? "!" : " ", number),
@@ -102,7 +88,6 @@ final class CallListing {
                 width);
     }
 
-    /** One line of a race, with a text for each thread. */
     private static String columns(String left, String right) {
         return (KernelCexText.pad(left, COLUMN_WIDTH) + " | " + right).stripTrailing();
     }

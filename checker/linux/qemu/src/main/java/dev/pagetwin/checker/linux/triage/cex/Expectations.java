@@ -22,30 +22,22 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Predicts what each memory access of a test program may observe, and returns the predictions as checks for a
- * {@link CReproducer}. This is needed for a program that was translated from a counterexample of the Java model. Such a
- * program has never run on a kernel, so there are no recorded values to compare with.
- *
- * <p>The predictions come from a {@link SyscallOracle}, which follows the calls and tracks the VMAs and the possible
- * contents of each page. The program has no race, userfaultfd or injected failure, so its VMAs alone decide which
- * accesses fault.
- *
- * <p>If a page has several possible contents, each granule (the 16 bytes that share a tag) is checked on its own. That
- * may miss a page that wrongly mixes two contents, but never raises a false alarm.
+ * Predicts the checks of a {@link CReproducer} for a program from the model, which has no recorded values. It has no
+ * race, userfaultfd or injected failure, so its VMAs alone decide which accesses fault. Each granule is checked on its
+ * own, which may miss a page that mixes two contents, but raises no false alarm.
  */
 final class Expectations {
-    /** The value that a check sees for an access without a fault. A check stores a fault as its ordinal. */
+    /** A check stores a fault as its ordinal. */
     private static final List<Long> SUCCESS = List.of((long) Observation.Fault.NONE.ordinal());
 
-    /** Consecutive pages or granules with the same value, which can share one check. */
     private record Group<T>(Span span, T value) {}
 
     private final Call call;
 
-    /** The position of the call in its program, counted from 1. */
+    /** Counted from 1. */
     private final int callNumber;
 
-    /** The VMAs and the possible contents of the pages, just before the call. */
+    /** The state just before the call. */
     private final Memory memory;
 
     private Expectations(Call call, int callNumber, Memory memory) {
@@ -54,7 +46,6 @@ final class Expectations {
         this.memory = memory;
     }
 
-    /** Returns the checks for all calls of a program. */
     static List<ReproducerCheck> of(Program program) {
         List<ReproducerCheck> checks = new ArrayList<>();
         SyscallOracle oracle = SyscallOracle.initial(program.setup());
@@ -65,8 +56,7 @@ final class Expectations {
             checks.addAll(expected.faultChecks(faults));
             checks.addAll(expected.contentChecks(Content.Field.DATA));
             checks.addAll(expected.contentChecks(Content.Field.TAG));
-            // The oracle would take the values that a read has seen as the page's true content. There are no such
-            // values here, so reads are not passed to the oracle.
+            // The oracle would take a read's values as the page's true content, and there are none here.
             if (!isRead(call)) {
                 oracle = advance(oracle, call, faults);
             }
@@ -78,7 +68,6 @@ final class Expectations {
         return call.type().readsMapped(Content.Field.DATA) || call.type().readsMapped(Content.Field.TAG);
     }
 
-    /** Tells the oracle that a call has succeeded with the predicted faults. The call has read nothing. */
     private static SyscallOracle advance(SyscallOracle oracle, Call call, List<Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
@@ -90,7 +79,6 @@ final class Expectations {
         }
     }
 
-    /** Predicts the fault, or {@code NONE}, for each page that the call accesses. */
     private List<Fault> faultOfEachPage() {
         int accessedPages = call.type().isMemoryAccess() ? call.len() : 0;
         return IntStream.range(0, accessedPages).mapToObj(this::predictFault).toList();
@@ -106,7 +94,6 @@ final class Expectations {
         return memory.vma(call.mm(), call.va() + page).permits(needed) ? Fault.NONE : Fault.SIGSEGV;
     }
 
-    /** Returns checks such as "pages 0 to 3 do not fault" and "page 4 faults". The kind of fault is left open. */
     private List<ReproducerCheck> faultChecks(List<Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
         // An access to a single granule names it. For an access to whole pages, this is granule 0.
@@ -143,7 +130,7 @@ final class Expectations {
         return groupEqualNeighbours(/* from= */ 0, call.len(), page -> possibleContents(page, field));
     }
 
-    /** The contents that a read may find in one of its pages. Tags read as 0 in a VMA without MTE. */
+    /** Tags read as 0 in a VMA without MTE. */
     private Set<Content> possibleContents(int page, Content.Field field) {
         int va = call.va() + page;
         if (field == Content.Field.TAG && !memory.vma(call.mm(), va).has(Vma.Flag.MTE)) {
@@ -167,7 +154,6 @@ final class Expectations {
                 .toList();
     }
 
-    /** Groups consecutive indices with equal values. The values 7, 7, 2 from index 0 give the spans 0-1 and 2-2. */
     private static <T extends Object> List<Group<T>> groupEqualNeighbours(int from, int count, IntFunction<T> valueAt) {
         List<Group<T>> groups = new ArrayList<>();
         int next = from;

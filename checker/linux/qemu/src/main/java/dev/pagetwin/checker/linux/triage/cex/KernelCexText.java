@@ -21,27 +21,19 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/**
- * Formats a kernel counterexample, a test program with its failure, as plain text that fits in a mail. The text has a
- * title, the numbered calls (from {@link CallListing}), the failure, and a legend of the calls.
- */
+/** Formats a kernel counterexample as plain text that fits in a mail. */
 public final class KernelCexText {
-    /** The advice for a failure that is {@link Failure#mayBeSecurityBug()}. */
     public static final String SECURITY_ADVICE =
             "If a released kernel fails like this, it may be a security bug. Do not publish the"
                     + " program; see Documentation/process/security-bugs.rst.";
 
-    /** The column at which the text is wrapped. */
     static final int WIDTH = 78;
 
-    /** The column at which the meanings in the legend begin. */
     private static final int LEGEND_INDENT = 16;
 
     private KernelCexText() {}
 
-    /**
-     * Formats a counterexample in 78 columns. Only the replay command may be longer, since it has to survive copying.
-     */
+    /** Only the replay command may be longer than 78 columns, since it has to survive copying. */
     public static List<String> lines(KernelCex cex) {
         Finding finding = cex.finding();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
@@ -56,7 +48,6 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** Formats the programs that must run before the failing program in the same boot. Their calls have no numbers. */
     private static List<String> earlierProgramLines(Finding finding) {
         List<String> lines = new ArrayList<>();
         List<Program> earlier = finding.earlier();
@@ -68,7 +59,6 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** Formats the failing program, which is the last one: its heading, its settings and its numbered calls. */
     private static List<String> failingProgramLines(Finding finding) {
         int programIndex = finding.earlier().size();
         List<String> lines = new ArrayList<>(KernelCex.headingLines(finding, programIndex));
@@ -95,10 +85,8 @@ public final class KernelCexText {
     }
 
     /**
-     * Formats a counterexample for a mail from which {@link KernelMail} can extract it again. The mail contains the
-     * .cex file, so the calls and the stack are not listed a second time.
-     *
-     * @param pageDifferences lines that say how the program's pages differ without and with the patch
+     * For a mail from which {@link KernelMail} can extract the .cex file, so the calls and the stack are not listed
+     * again.
      */
     public static List<String> forMail(KernelCex cex, List<String> pageDifferences) {
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
@@ -127,7 +115,6 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** The warning not to publish, if the failure may be a security bug. */
     private static List<String> securityAdvice(Failure failure) {
         List<String> lines = new ArrayList<>();
         if (failure.mayBeSecurityBug()) {
@@ -137,7 +124,6 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** The calls and arguments that a program uses, with their meanings. */
     public static Map<String, String> legend(Program program) {
         List<Call> calls = new ArrayList<>(program.calls());
         calls.add(program.setup());
@@ -156,20 +142,14 @@ public final class KernelCexText {
         return legend;
     }
 
-    /** The kernel's name and the failure's title, in one line. */
     public static String title(KernelCex cex) {
         return kernelName(cex) + ": " + cex.finding().failure().title();
     }
 
-    /** Names the kernel, such as {@code Linux 6.12.1, 4K pages}. */
     public static String kernelName(KernelCex cex) {
         return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
     }
 
-    /**
-     * Formats a value that a call has seen, or should have seen, such as {@code tag 3} or {@code fault SIGBUS}. The
-     * mismatch tells which kind of value it is.
-     */
     public static String formatValue(Violation.Mismatch mismatch, long value) {
         ReproducerCheck.ObservedField field = ReproducerCheck.field(mismatch);
         // TORN is the code for data that no program can have stored, such as a mix of different bytes.
@@ -183,18 +163,12 @@ public final class KernelCexText {
     }
 
     /**
-     * The locations in the kernel's source between which a racing call was preempted. An unknown location is empty.
-     *
-     * @param before the call's last access to shared memory from mm or file system code before the preemption
-     * @param after its first such access afterwards
+     * A preempted call's last access to shared memory from mm or fs code before the preemption, and its first after. An
+     * unknown location is empty.
      */
     public record PreemptionSite(String before, String after) {}
 
-    /**
-     * Formats only the races of a failing program.
-     *
-     * @param locations tells where a race's first call was preempted, given that call's index from 0
-     */
+    /** {@code locations} takes the index of a race's first call, from 0. */
     public static List<String> races(Finding finding, IntFunction<PreemptionSite> locations) {
         return new CallListing(finding).races(locations);
     }

@@ -26,23 +26,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </pre>
  */
 public final class KernelMail {
-    /** Matches a line of a counterexample. Any other text is taken as the rest of a line that a mailer has wrapped. */
-    private static final Pattern COUNTEREXAMPLE_LINE = Pattern.compile(
-            "---" // a separator
-                    + "|\\|.*" // a line of the failure's details, which starts with "|"
-                    + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
-                    + "| *setup\\b.*" // the settings of a program
-                    + "| *\\d+  .*"); // a numbered call
+    /** Any other text is taken as the rest of a line that a mailer has wrapped. */
+    private static final Pattern COUNTEREXAMPLE_LINE = Pattern.compile("---"
+            + "|\\|.*" // a line of the failure's details, which starts with "|"
+            + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
+            + "| *setup\\b.*"
+            + "| *\\d+  .*");
 
-    /** Matches a blank line, a signature separator of dashes, or a code fence of backticks. */
     private static final String END_OF_BLOCK = "-*|`+";
 
     private KernelMail() {}
 
     /**
-     * Returns the kernel counterexample in the input, or null if there is none.
+     * Returns null if the input has no kernel counterexample.
      *
-     * @param name the name of the input, for error messages
      * @throws BadInput if the counterexample is malformed, or the input has another one
      */
     public static @Nullable KernelCex find(String name, byte[] bytes) {
@@ -62,11 +59,7 @@ public final class KernelMail {
         return first;
     }
 
-    /**
-     * Parses one counterexample of a file or mail.
-     *
-     * @throws BadInput if it is malformed
-     */
+    /** @throws BadInput if it is malformed */
     public static KernelCex parse(CexExcerpt excerpt) {
         return excerpt.isPlain()
                 ? KernelCex.parse(excerpt.file(), excerpt.trimmedLines(), line -> excerpt.firstLine() - 1 + line)

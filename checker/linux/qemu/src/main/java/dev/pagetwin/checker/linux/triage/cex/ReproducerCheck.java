@@ -10,16 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * One check in a generated C program that reproduces a failure ({@link CReproducer}). For example: "in call 4, granule
- * 0 of pages 0 to 3 must have tag 1 or 2". A granule is the 16 bytes that share a tag. The check becomes a
- * {@code struct check} of reproducer.h.
- *
- * @param call the number of the call, from 1
- * @param field what is checked: the data or tag that the call reads, its fault, or its return value
- * @param rule whether the observed value must be one of the {@code values}, or none of them
+ * A {@code struct check} of reproducer.h, such as "in call 4, granule 0 of pages 0 to 3 must have tag 1 or 2". Calls
+ * count from 1.
  */
 record ReproducerCheck(int call, ObservedField field, Span pages, Span granules, Rule rule, List<Long> values) {
-    /** A range of pages or granules, with both ends included. */
+    /** Both ends are included. */
     record Span(int first, int last) {
         static Span of(int index) {
             return new Span(index, index);
@@ -39,9 +34,8 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
     }
 
     /**
-     * Returns the check that detects a wrong value which a call has observed on a kernel. If all correct values are
-     * known, the check demands one of them. They are known only for data and tags, and only if the program has no race.
-     * Otherwise the check just rejects the wrong value.
+     * All correct values are known only for data and tags without a race. Otherwise the check just rejects the wrong
+     * one.
      */
     static ReproducerCheck ofRecordedFailure(Program program, int callNumber, Violation.Mismatch mismatch) {
         ObservedField field = field(mismatch);
@@ -64,7 +58,6 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         return new ReproducerCheck(callNumber, field, page, granule, Rule.NONE_OF, rejected);
     }
 
-    /** The field in which a call has observed a wrong value. */
     static ObservedField field(Violation.Mismatch mismatch) {
         return switch (mismatch.kind()) {
             case LOST_DATA, WRONG_DATA -> ObservedField.DATA;
@@ -74,7 +67,6 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         };
     }
 
-    /** Formats a value. A fault gets its name after the prefix, as in {@code FAULT_SIGBUS}. The rest are numbers. */
     static String name(ObservedField field, long value, String faultPrefix) {
         Observation.Fault[] faults = Observation.Fault.values();
         boolean isNamedFault = field == ObservedField.FAULT && value >= 0 && value < faults.length;

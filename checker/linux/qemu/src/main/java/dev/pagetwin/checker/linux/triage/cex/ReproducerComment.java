@@ -16,12 +16,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Writes the comment at the top of a {@link CReproducer}, a generated C file that reproduces a failure. The comment has
- * notes on the failure, and says how to build and run the file.
- */
+/** Writes the comment at the top of a {@link CReproducer}: notes on the failure, and how to build and run the file. */
 final class ReproducerComment {
-    /** The memory of each NUMA node in the suggested QEMU command. */
     private static final int NODE_MEGABYTES = 192;
 
     /** Matches the next line of a wrapped text as group 1: up to 69 characters before a space, or one longer word. */
@@ -31,7 +27,6 @@ final class ReproducerComment {
 
     static String of(ReproducerTables tables, List<String> notes) {
         List<String> paragraphs = new ArrayList<>(notes);
-        // A blind spot is a reason why the reproducer may miss the failure.
         if (!tables.blindSpot().isEmpty()) {
             paragraphs.add("Reports SKIP unless a check fails, because " + tables.blindSpot() + ".");
         }
@@ -56,7 +51,6 @@ final class ReproducerComment {
                 .collect(Collectors.joining("\n", "/*\n", "\n */\n\n"));
     }
 
-    /** Returns the shell commands that build and boot the reproducer. */
     private static List<String> commands(Program program) {
         String qemu = qemuCommand(program.setup());
         Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
@@ -71,10 +65,7 @@ final class ReproducerComment {
                 .toList();
     }
 
-    /**
-     * The QEMU command that pagetwin itself would run for a program with these settings, but without pagetwin's QEMU
-     * plugin, and with the console on the terminal.
-     */
+    /** The command that pagetwin itself would run, but without its plugin, and with the console on the terminal. */
     private static String qemuCommand(Call setup) {
         VmConfig vm = new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES);
         List<String> words = new ArrayList<>(vm.forSetup(setup).command());
@@ -91,14 +82,13 @@ final class ReproducerComment {
         return word.contains(" ") ? '"' + word.strip() + '"' : word;
     }
 
-    /** Whether a call needs a file system on a disk: for a mapped file, a swap file or direct I/O. */
     private static boolean usesDisk(Call call) {
         return call.has(Arg.FILE)
                 || call.is(Arg.SWAP, "file")
                 || call.type().text().startsWith("direct.");
     }
 
-    /** Wraps a text at 69 columns. A longer word stays whole, since it may be part of a command. */
+    /** A word longer than a line stays whole, since it may be part of a command. */
     static List<String> wrap(String text) {
         return text.replaceAll(NEXT_LINE, "$1\n").lines().toList();
     }

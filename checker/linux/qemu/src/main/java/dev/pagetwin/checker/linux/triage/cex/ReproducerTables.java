@@ -12,16 +12,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The generated part of a {@link CReproducer}, a C file that reproduces a failure without pagetwin. It consists of C
- * tables that say which calls to make and what to check. reproducer.h declares their structures.
+ * The generated C tables of a {@link CReproducer}, whose structures reproducer.h declares.
  *
- * @param name the name of the test
- * @param checks the values that the calls must observe
- * @param leakCounters the kernel counters that must not keep growing, such as "swap slots"
  * @param blindSpot why the reproducer may miss the failure, or empty; see {@link BlindSpots}
- * @param expectsProcessDeath whether the failure is the death of a process
  * @param mustComplete whether the failure is that the program ends before its last call
- * @param settings the values that the user has given for kernel files, such as sysfs files, with {@code --set}
  */
 record ReproducerTables(
         String name,
@@ -33,10 +27,9 @@ record ReproducerTables(
         boolean expectsProcessDeath,
         boolean mustComplete,
         List<Setting> settings) {
-    /** Matches a character that may not appear in the test's name, which becomes a C string. */
+    /** The test's name becomes a C string. */
     private static final String UNSAFE_IN_NAME = "[^\\w :.-]";
 
-    /** The longest name of a test. */
     private static final int MAX_NAME_LENGTH = 60;
 
     /** A row of zeros, by which the C code finds the end of a table. */
@@ -76,7 +69,7 @@ record ReproducerTables(
                 + array("static const struct setting user_settings[]", rows + END_MARKER_ROW);
     }
 
-    /** Row 0 is the setup, which holds the program's settings. Row n is call n. */
+    /** Row 0 is the setup, and row n is call n. */
     private String programTable() {
         StringBuilder rows = new StringBuilder(programRow(0, program.setup()));
         for (int number = 1; number <= program.calls().size(); number++) {
@@ -97,7 +90,6 @@ record ReproducerTables(
         return text.append(" },\n").toString();
     }
 
-    /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
         List<String> valueNames = arg.words();
         boolean isNumber = valueNames.isEmpty();
@@ -108,10 +100,7 @@ record ReproducerTables(
         return "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
     }
 
-    /**
-     * The types of call whose failure makes the reproducer abandon its run. That run then neither passes nor fails,
-     * unless {@code mustComplete} is set.
-     */
+    /** If one of these calls fails, the run neither passes nor fails, unless {@code mustComplete} is set. */
     private String mustSucceedTable() {
         String rows = program.calls().stream()
                 .filter(this::mustSucceed)
@@ -142,21 +131,18 @@ record ReproducerTables(
         return array("static const struct leak_counter leak_counters[]", rows + END_MARKER_ROW);
     }
 
-    /** Returns the initializer of a {@code struct leak_counter} of reproducer.h. */
     private static String leakCounterRow(LeakCounter counter) {
         String label = counter.unit().isEmpty()
                 ? counter.name()
                 : counter.name() + " in " + counter.unit().strip();
         StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
-        // A counter is a sum of terms. Each term is a factor times a number, which is found by its key in a file such
-        // as /proc/meminfo.
         for (LeakCounter.Term term : counter.terms()) {
             text.append("\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n");
         }
         return text.append("\t} },\n").toString();
     }
 
-    /** The names of the common errnos. The first element is the name of errno 1. */
+    /** The first element is the name of errno 1. */
     private static String errnoNamesTable() {
         String names =
                 Errno.commonNames().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
@@ -164,7 +150,7 @@ record ReproducerTables(
         return "/* From 1 on. */\n" + array("static const char *const errno_names[]", rows);
     }
 
-    /** The C definition of an array. Each of the rows must end with a newline. */
+    /** Each of the rows must end with a newline. */
     private static String array(String declaration, String rows) {
         return declaration + " = {\n" + rows + "};\n";
     }

@@ -9,20 +9,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Decides whether a counterexample may have left out a <i>foreign</i> tag: a wrong tag other than 0. A counterexample
- * shortens a long string of tags to its first differing granule, or cuts it off. The other tags are then gone, so
- * {@link Difference#showsForeignValue} cannot see them.
- *
- * <p>Only two shortened values rule out a foreign tag: that of a page which has lost a single tag, and that of a page
- * which has lost the tag of every granule.
+ * Decides whether a counterexample's shortened tags may hide a <i>foreign</i> tag, a wrong one other than 0, from
+ * {@link Difference#showsForeignValue}. Only the loss of a single tag, or of every tag, rules that out.
  */
 final class ShortenedTags {
-    /** Tags that are not shortened: a hexadecimal digit for each granule. */
     private static final Pattern WHOLE_TAGS = Pattern.compile("[0-9a-f]+");
 
     private ShortenedTags() {}
 
-    /** Whether any of the implementation's tags are shortened to a value that does not rule out a foreign tag. */
     static boolean mayHideForeignTag(Counterexample cex) {
         int granules = cex.bounds().granules();
         String oneTagLost = recordedValueAfterLosing("1" + "0".repeat(granules - 1));
@@ -34,7 +28,6 @@ final class ShortenedTags {
                 .anyMatch(tags -> !tags.equals(oneTagLost) && !tags.equals(everyTagLost));
     }
 
-    /** The implementation's value that a counterexample records if a page has zeros in place of these tags. */
     private static String recordedValueAfterLosing(String expectedTags) {
         Difference loss = new Difference("tags", expectedTags, "0".repeat(expectedTags.length()));
         Divergence divergence =

@@ -19,17 +19,10 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One way in which a patched kernel behaves differently from the base, the kernel without the patch. A report has an
- * entry for each change.
+ * One behaviour change in the report. It is about one <i>observable</i>, such as a call's result or a counter, and
+ * shows one short transition, the <i>example</i>.
  *
- * <p>A change is about one <i>observable</i>: something that a process can see, such as a call's result or a counter.
- * The observable usually differs in many {@link Transition}s, each of which is one call, made in one state of memory.
- * The report shows only one short transition, the <i>example</i>.
- *
- * @param difference the observable, with its value on each kernel in the example
- * @param state the state of memory after the example's call
- * @param program the calls that set memory up for the example, and then the example's call
- * @param counterexample the example in a form that can be saved and replayed
+ * @param state the state after the example's call
  * @param transitions the transitions in which the observable differs, except those that earlier changes cover
  * @param otherObservableNames the other observables that differ in the example and were not yet reported
  */
@@ -41,12 +34,6 @@ public record Change(
         List<Transition> transitions,
         SortedSet<String> otherObservableNames) {
 
-    /**
-     * Creates the change of one observable.
-     *
-     * @param differences the confirmed differences of the example that are not yet reported
-     * @param transitions the transitions in which the observable differs, except those that earlier changes cover
-     */
     static Change of(
             Capabilities kernel,
             String observable,
@@ -63,7 +50,6 @@ public record Change(
                 namesOfOthers(differences, observable));
     }
 
-    /** The first difference in an observable of this name. */
     static Optional<Difference> findDifference(List<Difference> differences, String observable) {
         return differences.stream()
                 .filter(difference -> difference.observable().name().equals(observable))
@@ -71,9 +57,8 @@ public record Change(
     }
 
     /**
-     * Puts the example in a form that can be replayed. A replay needs a program and a failure. The program is the
-     * example's, followed by calls that read the observables. The difference poses as a failure of the example's call,
-     * with the observable as the failure's subject.
+     * A replay needs a failure, so the difference poses as one of the example's call, with the observable as its
+     * subject.
      */
     private static Finding toCounterexample(Capabilities kernel, Transition example, Difference difference) {
         Program withObservingCalls = example.addressSpaceAfter(kernel).comparisonProgram();
@@ -98,19 +83,13 @@ public record Change(
         return others;
     }
 
-    /**
-     * Replays the {@link #counterexample} on a kernel, and returns the value of this change's observable. Returns null
-     * if the program fails there.
-     */
+    /** Returns null if the program fails on that kernel. */
     public @Nullable String valueOn(Vm.Image kernel) {
         Behaviour behaviour = behaviourOn(kernel, counterexample);
         return behaviour == null ? null : behaviour.value(difference.observable());
     }
 
-    /**
-     * Like {@link #valueOn}, for a counterexample that was read from a file. Also returns null if the program lacks the
-     * recorded call.
-     */
+    /** Returns null if the program fails, or lacks the recorded call. */
     public static @Nullable String valueOfSavedChangeOn(Vm.Image kernel, Finding saved) {
         Behaviour behaviour = behaviourOn(kernel, saved);
         return behaviour == null
@@ -118,7 +97,6 @@ public record Change(
                 : behaviour.valueOfSavedSubject(saved.failure().subject());
     }
 
-    /** Replays a counterexample. Returns null if the program fails, or lacks the recorded call. */
     private static @Nullable Behaviour behaviourOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
         int differingCall = counterexample.failure().call();
@@ -134,7 +112,6 @@ public record Change(
         }
     }
 
-    /** The name of the observable, and the {@link #otherObservableNames}. */
     SortedSet<String> observableNames() {
         SortedSet<String> names = new TreeSet<>(otherObservableNames);
         names.add(difference.observable().name());

@@ -12,27 +12,15 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Groups the many differences between a patched and an unpatched kernel into a few {@link Change}s for the report.
- *
- * <p>The kernels were compared in many <i>transitions</i>. A transition is one call, made in one state of memory. Each
- * transition lists the <i>observables</i> that differ: things that a process can see, such as a result or a counter.
- * One cause usually changes many observables in many transitions, but should be reported once. The grouping is greedy:
- *
- * <ol>
- *   <li>Pick an observable. Prefer a call's result, then data, and then the observable that differs most often.
- *   <li>Collect the transitions in which that observable differs. Run them again, one by one, until a run confirms that
- *       the difference is not <i>noise</i>, a chance effect of timing or page frames.
- *   <li>Create a {@link Change} from these transitions, and remove what it covers. Repeat until no difference is
- *       left.
- * </ol>
+ * Groups differences into a few {@link Change}s, since one cause usually changes many observables in many transitions.
+ * It is greedy: pick an observable, collect its transitions once a rerun confirms that it is no noise, and remove what
+ * that change covers.
  */
 final class ChangeGrouping {
     private final Comparer comparer;
 
-    /** The transitions that may still have a difference to report, shortest first. */
     private final List<Transition> ungrouped;
 
-    /** Tells what still differs in each transition, leaving out noise and what earlier changes have reported. */
     private final UnreportedDifferences differences;
 
     ChangeGrouping(Comparer comparer, List<Transition> transitions) {
@@ -52,12 +40,10 @@ final class ChangeGrouping {
         return changes;
     }
 
-    /** The number of transitions in which {@link #group} has found noise. */
     int noisyTransitions() {
         return differences.noisyTransitions();
     }
 
-    /** Step 1: returns the name of the observable for the next change, or null if no difference is left. */
     private @Nullable String nextObservableName() {
         ungrouped.removeIf(transition -> differences.of(transition).isEmpty());
         Map<Observable, Integer> counts = countTransitionsPerObservable();
@@ -78,12 +64,10 @@ final class ChangeGrouping {
         return counts;
     }
 
-    /** Drops an observable's process and page, so that it is counted together for all processes and pages. */
     private static Observable withoutPlace(Observable observable) {
         return new Observable(observable.category(), observable.name(), "");
     }
 
-    /** Results come first and data second. All other categories share the third rank. */
     private static int rank(Observable observable) {
         return switch (observable.category()) {
             case RESULT -> 0;
@@ -92,10 +76,7 @@ final class ChangeGrouping {
         };
     }
 
-    /**
-     * Step 2: returns the transitions in which an observable differs. Once one transition has confirmed the difference,
-     * the later transitions are accepted without running them again.
-     */
+    /** Once one transition has confirmed the difference, the later ones are accepted without a rerun. */
     private List<Transition> transitionsDifferingIn(String observableName) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
@@ -108,28 +89,25 @@ final class ChangeGrouping {
         return members;
     }
 
-    /** Step 3: creates a {@link Change} from these transitions, and removes what it covers from the grouping. */
     private Change extractChange(String observableName, List<Transition> members) {
         Transition example = chooseExample(members.get(0), observableName);
         Change change = Change.of(comparer.features(), observableName, example, differences.of(example), members);
         if (hasMajorDifference(example)) {
             ungrouped.removeIf(transition -> differsIn(transition, observableName));
         } else {
-            // Suppose that a counter differs in every transition, and one of them also has different data. The change
-            // about the counter must not hide that. So that transition stays, and only its counter counts as reported.
+            // A counter that differs in every transition must not hide different data in one of them, so that one
+            // stays.
             ungrouped.removeIf(transition -> differsIn(transition, observableName) && !hasMajorDifference(transition));
             differences.markReported(change.observableNames());
         }
         return change;
     }
 
-    /** The transition for the report: a simplified form of the shortest, if that confirms the difference. */
     private Transition chooseExample(Transition shortest, String observableName) {
         Transition simplified = comparer.simplify(shortest, observableName);
         return rerunConfirms(simplified, observableName) ? simplified : shortest;
     }
 
-    /** Runs a transition again, and returns whether the observable still differs. */
     private boolean rerunConfirms(Transition transition, String observableName) {
         differences.rerunToDropNoise(transition);
         return differsIn(transition, observableName);
@@ -139,7 +117,6 @@ final class ChangeGrouping {
         return differences.differsIn(transition, observableName);
     }
 
-    /** Whether a transition differs in a call's result, in data or in the state of a page. */
     private boolean hasMajorDifference(Transition transition) {
         return differences.of(transition).stream()
                 .map(difference -> difference.observable().category())

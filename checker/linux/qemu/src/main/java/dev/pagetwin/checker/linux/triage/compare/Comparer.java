@@ -20,15 +20,8 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 
 /**
- * Runs calls again on a patched kernel and on its base, the kernel without the patch. A search has seen the kernels
- * differ in these calls, and this class confirms the differences and simplifies their examples.
+ * Runs calls again on both kernels, to confirm their differences and simplify the examples.
  *
- * <p>A {@link State} of memory is a <i>start state</i>, such as a folio that is shared and swapped out, followed by
- * some calls. A {@link Move} is such a call, with its pages given relative to that folio. A {@link Transition} is one
- * move, made in one state.
- *
- * @param corpus the states and transitions that the search has collected
- * @param worker runs a move on both kernels, as it does during the search
  * @param failures collects any failures that show during these runs
  */
 record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop stop, List<JobResult.Failed> failures) {
@@ -36,7 +29,6 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         return corpus.kernels().features();
     }
 
-    /** Makes one move on both kernels, and compares everything that a process can observe. */
     JobResult compare(State state, Move move) {
         // Release the runners' VMs, so that the worker can use them. A runner can still be used after close().
         patched.close();
@@ -47,16 +39,12 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         return result;
     }
 
-    /**
-     * Returns a transition with a simpler start state in which the named observable, such as a counter, still differs.
-     * Tries to reset each setting of the start state to its default, and keeps each reset that preserves the
-     * difference.
-     */
+    /** Resets each value of the start state to its default, where the observable still differs. */
     Transition simplify(Transition example, String observable) {
         Transition simplest = example;
         for (Dimension.Value defaultValue : StartState.DEFAULT.values()) {
             State from = simplest.from();
-            // Other settings may have to change too, since not all combinations are valid. Null if none is.
+            // Other values may have to change too. Null if no combination is valid.
             StartState candidate = corpus.validStartStates().nearestWith(from.start(), List.of(defaultValue));
             if (candidate == null || !isSimpler(candidate, from.start())) {
                 continue;

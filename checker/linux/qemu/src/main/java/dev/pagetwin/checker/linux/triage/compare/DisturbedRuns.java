@@ -17,23 +17,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs one {@link Transition}, a call made in some state of memory, with other timing and other page frames than in the
- * search. {@link Reruns} judges the results. A {@link Disturbance} says how much to allocate and how long to sleep. A
- * run consists of:
- *
- * <ol>
- *   <li>a separate program that makes the disturbance's allocations;
- *   <li>the prelude, if the program needs one;
- *   <li>the disturbance's sleep;
- *   <li>the calls that build the state, the transition's call, and the calls that observe its effects.
- * </ol>
+ * Runs one {@link Transition} with a {@link Disturbance}: its allocations in a separate program, then the prelude, its
+ * sleep, and the calls.
  */
 final class DisturbedRuns {
     private final Comparer comparer;
     private final Transition transition;
     private final Program program;
 
-    /** The calls that run before the program to keep khugepaged quiet. Empty for most programs. */
     private final List<Call> prelude;
 
     private final Map<Disturbance, Observed> patchedRuns = new HashMap<>();
@@ -48,12 +39,9 @@ final class DisturbedRuns {
     }
 
     /**
-     * Returns calls that keep khugepaged from running during a program with PMD-sized THPs.
-     *
-     * <p>A process's first THP wakes khugepaged ({@code __khugepaged_enter}), whose scan then races with the following
-     * calls. The returned calls trigger that scan early, by mapping, touching and unmapping a THP. The scan is over by
-     * the end of the disturbance's sleep, and khugepaged then waits ten seconds for the next. A program that wants
-     * khugepaged to run gets no such calls.
+     * A process's first THP wakes khugepaged ({@code __khugepaged_enter}), whose scan races with the following calls.
+     * These calls trigger the scan early: it is over by the end of the disturbance's sleep, and the next comes ten
+     * seconds later.
      */
     private static List<Call> parkKhugepaged(Program program, int pmdOrder) {
         boolean racesWithKhugepaged = program.setup().get(Arg.ORDER) == pmdOrder
@@ -64,12 +52,11 @@ final class DisturbedRuns {
                 : List.of();
     }
 
-    /** Runs the base, the kernel without the patch. The result is cached. */
     Observed onBase(Disturbance disturbance) {
         return baseRuns.computeIfAbsent(disturbance, _ -> run(comparer.base(), disturbance));
     }
 
-    /** Runs the patched kernel. The result is cached. If the run fails, the failure is recorded for the report. */
+    /** Cached. A failure is recorded for the report. */
     Observed onPatched(Disturbance disturbance) {
         return patchedRuns.computeIfAbsent(disturbance, this::runOnPatchedAndReportFailure);
     }

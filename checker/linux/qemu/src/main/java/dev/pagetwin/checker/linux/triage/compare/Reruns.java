@@ -11,13 +11,8 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a patch really causes the differences that a search has seen in one {@link Transition}: one call, made
- * in one state of memory. The search has compared the patched kernel with the base, the kernel without the patch. But a
- * difference may be mere {@link Noise}, since any patch shifts the timing and the page frames.
- *
- * <p>So the transition runs again on both kernels, with each of a few <i>disturbances</i>. A disturbance adds a sleep
- * and some allocations, to shift the timing and the page frames on purpose. A difference is real only if it shows with
- * every disturbance.
+ * Checks whether a transition's differences are mere {@link Noise}, since any patch shifts timing and page frames. A
+ * real one shows with every disturbance, which shifts them on purpose.
  */
 final class Reruns {
     private final DisturbedRuns runs;
@@ -29,7 +24,6 @@ final class Reruns {
         this.stop = comparer.stop();
     }
 
-    /** Whether the patch causes a difference: it must repeat with every disturbance, and never show on the base. */
     boolean confirms(Difference difference) {
         return Disturbance.FEW.stream().allMatch(disturbance -> isRealWith(disturbance, difference));
     }
@@ -44,10 +38,7 @@ final class Reruns {
         return decision.isReal();
     }
 
-    /**
-     * Whether the disturbed base has the value that the patched kernel had in the search. A counter never counts as
-     * such a match: the disturbance itself changes counters, so the values could be equal by accident.
-     */
+    /** A counter never matches: the disturbance itself changes counters, so the values could be equal by accident. */
     private Noise.Sighting sightingOnBase(Difference difference, Disturbance disturbance) {
         Observed seen = runs.onBase(disturbance);
         if (seen.outcome().failure() != null) {
@@ -61,7 +52,6 @@ final class Reruns {
         return Noise.Sighting.of(valueOnBase.equals(valueWithPatch));
     }
 
-    /** Whether the kernels still differ in the same way when both are disturbed. */
     private boolean repeats(Difference difference, Disturbance disturbance) {
         Observed seen = runs.onPatched(disturbance);
         if (seen.outcome().failure() != null) {
@@ -72,7 +62,6 @@ final class Reruns {
         return again != null && differsAlike(difference, again);
     }
 
-    /** Whether a difference in a rerun confirms the difference that the search has seen first. */
     static boolean differsAlike(Difference first, Difference again) {
         if (isCounter(first)) {
             // A disturbance changes counters on both kernels. So compare only whether the patch raises or lowers them.

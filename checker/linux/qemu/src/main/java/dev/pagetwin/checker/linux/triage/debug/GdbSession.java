@@ -23,26 +23,22 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Runs test programs in a VM that stops before a chosen call, so that the user can attach gdb to the kernel.
- *
- * @param recorder is used only to look up the addresses of this kernel's functions
- * @param commands the gdb commands to run before connecting
+ * Runs programs in a VM that stops before a chosen call, so that the user can attach gdb. {@code commands} run before
+ * gdb connects.
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
     /**
-     * The function at which the guest stops. Every system call and user page fault starts here. A stop in user mode
-     * would be useless, since QEMU would then not let gdb read the kernel's memory.
+     * Every system call and user page fault starts here. At a stop in user mode, QEMU would not let gdb read the
+     * kernel's memory.
      */
     private static final String ENTRY = "el0t_64_sync_handler";
 
     private static final long POLL_NANOS = 100_000_000;
 
     /**
-     * Runs the programs, one after the other. Returns when the last program has ended, gdb has killed the guest, or
-     * {@code stop} signals an interrupt.
+     * Returns when the last program has ended, gdb has killed the guest, or on an interrupt. {@code ready} gets the
+     * script for {@code gdb -x} once the guest has stopped before {@code call} of the last program, counted from 1.
      *
-     * @param call the call of the last program to stop at, counted from 1
-     * @param ready gets the script for {@code gdb -x} when the guest has stopped before that call
      * @throws GuestException if the guest has not reached that call, or the script cannot be written
      */
     public void run(List<Program> programs, int call, Consumer<Path> ready) {
@@ -64,15 +60,12 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         }
     }
 
-    /** Runs the programs in a VM that listens for gdb, and calls {@code ready} when it has stopped. */
     private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
         AtomicBoolean stopped = new AtomicBoolean();
-        // The QEMU plugin stops the guest when the call enters ENTRY. The host then runs this callback.
         Hooks hooks = new Hooks(recorder.hookPoints(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
             stopped.set(true);
             ready.run();
         });
-        // The reason for the error message, in case the run ends and the guest has never stopped for gdb.
         String whyNoStop = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
         // Completes when the run is over. Its value is that reason, or the message of an exception from the run.
         CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
@@ -98,10 +91,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         return lines;
     }
 
-    /**
-     * Starts a program in a new thread. The common ForkJoinPool is not used: on JDK 25 it may have only one thread, and
-     * {@code Process.onExit()} needs that thread.
-     */
+    /** Not the common ForkJoinPool: on JDK 25 it may have only one thread, which {@code Process.onExit()} needs. */
     private static CompletableFuture<Trace> startInOwnThread(Vm vm, Program program, Hooks hooks) {
         return CompletableFuture.supplyAsync(() -> vm.run(program, hooks), work -> new Thread(work).start());
     }

@@ -11,29 +11,20 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where the first call of a race was preempted. In a race, one thread makes a call, and a second thread interrupts it
- * with another call. This record holds the first thread's kernel stack at the moment when the second call began.
- *
- * @param call the first call of the race, counted from 1
- * @param frames that call's kernel stack, innermost first; never empty
+ * The kernel stack of a race's first call at the moment when the second began. {@code call} counts from 1, and
+ * {@code frames} are innermost first and never empty.
  */
 public record Preemption(int call, List<Frame> frames) {
-    /** The scheduler's functions, such as __schedule and arm64_preempt_schedule_irq. */
     private static final Pattern SCHEDULER = Pattern.compile("_*schedule|\\w*preempt_schedule\\w*");
 
-    // pagetwin's QEMU plugin sends a stack as an array: the PC, the link register, and then the return addresses from
-    // the frame records, innermost first. These are the first three indices.
+    // The QEMU plugin sends a stack as the PC, the link register, and the return addresses, innermost first.
     private static final int PC = 0;
     private static final int LINK_REGISTER = 1;
     private static final int FIRST_RETURN_ADDRESS = 2;
 
     /**
-     * One function on the stack.
-     *
-     * @param start the function's first instruction. Addresses are given as instruction numbers, which count 4 bytes
-     *     each; see {@link Trace#instructionNumber}.
-     * @param instruction the instruction that the function runs next
-     * @param isReturnAddress false if that instruction is the PC, and true if it is a return address
+     * {@code start} and {@code instruction}, the next to run, are instruction numbers
+     * ({@link Trace#instructionNumber}).
      */
     public record Frame(String function, int start, int instruction, boolean isReturnAddress) {
 
@@ -45,10 +36,7 @@ public record Preemption(int call, List<Frame> frames) {
     }
 
     /**
-     * Names the frames of a stack that the plugin has sent, and drops those of the scheduler.
-     *
-     * @param functions the kernel's functions, by their first instructions
-     * @return null if no frame is left
+     * Drops the scheduler's frames, and returns null if none is left. {@code functions} is keyed by first instruction.
      */
     static @Nullable Preemption of(Hooks.InterruptedStack entry, NavigableMap<Integer, String> functions) {
         int[] stack = entry.stack();
@@ -74,10 +62,7 @@ public record Preemption(int call, List<Frame> frames) {
         return frames.isEmpty() ? null : new Preemption(entry.call(), frames);
     }
 
-    /**
-     * Whether the link register names a caller that the stack would otherwise lack. That is so only if the running
-     * function has not saved the register in a frame record.
-     */
+    /** The link register adds a caller only if the running function has not saved it in a frame record. */
     private static boolean linkAddsCaller(int[] stack, NavigableMap<Integer, String> functions) {
         int link = stack[LINK_REGISTER];
         boolean isInFrameRecord = stack.length > FIRST_RETURN_ADDRESS && stack[FIRST_RETURN_ADDRESS] == link;
@@ -86,7 +71,6 @@ public record Preemption(int call, List<Frame> frames) {
         return !isInFrameRecord && !isInRunningFunction;
     }
 
-    /** A heading, and a line for each frame. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add("Call " + call + " was here when call " + (call + 1) + " began:");

@@ -17,12 +17,9 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs test programs to see what the kernel does in them: which functions it enters, what it logs, and where a race is
- * preempted. It does not check for failures. The functions come from the run's coverage. The log and the preemption
- * come from {@link Hooks}: our QEMU plugin acts at the entries of chosen kernel functions, unnoticed by the guest.
- *
- * <p>The methods take a list of programs, and run them in order on a freshly booted kernel. Only the last program is
- * recorded. These methods and the constructor may throw {@link GuestException} and {@link Runner.Crash}.
+ * Records which functions the kernel enters, what it logs, and where a race is preempted, without checking for
+ * failures. The methods run their programs in order on a fresh kernel, and record only the last. They and the
+ * constructor may throw {@link GuestException} and {@link Runner.Crash}.
  */
 public final class Recorder {
     /**
@@ -41,7 +38,6 @@ public final class Recorder {
 
     private final Runner runner;
 
-    /** The kernel's functions, by their first instructions. */
     private final NavigableMap<Integer, String> functionByStart = new TreeMap<>();
 
     public Recorder(Runner runner) {
@@ -51,12 +47,11 @@ public final class Recorder {
         }
     }
 
-    /** Whether the kernel has the functions at which the log is read. If not, recordings have no log. */
+    /** If not, recordings have no log. */
     public boolean readsLog() {
         return functionByStart.values().containsAll(PRINTK.keySet());
     }
 
-    /** Resolves the names of hooked functions to their first instructions. */
     Map<Integer, Hooks.Kind> hookPoints(Map<String, Hooks.Kind> byName) {
         Map<Integer, Hooks.Kind> points = new HashMap<>();
         functionByStart.forEach((start, name) -> {
@@ -68,10 +63,7 @@ public final class Recorder {
         return points;
     }
 
-    /**
-     * The functions that the last program runs, each as its first instruction. This leaves out the program's setup,
-     * which applies its settings before the first call.
-     */
+    /** Each function is given as its first instruction. The program's setup is left out. */
     public Set<Integer> functionsRunBy(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();
@@ -97,10 +89,8 @@ public final class Recorder {
     }
 
     /**
-     * Finds where the threads of a race switch.
-     *
-     * @param call the race's first call in the last program, counted from 1
-     * @return null if that call was not seen in the kernel when the racing call began
+     * {@code call} is the race's first, counted from 1. Null if it was not seen in the kernel when the racing call
+     * began.
      */
     public @Nullable Preemption preemption(List<Program> programs, int call) {
         Map<Integer, Hooks.Kind> handlers = hookPoints(INTERRUPT_HANDLERS);
@@ -113,7 +103,6 @@ public final class Recorder {
         return stacks.isEmpty() ? null : Preemption.of(stacks.get(0), functionByStart);
     }
 
-    /** Records the kernel log. */
     public Recording record(List<Program> programs) {
         Program last = last(programs);
         if (!runEarlierPrograms(runner, programs)) {

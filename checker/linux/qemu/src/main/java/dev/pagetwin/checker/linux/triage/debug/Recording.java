@@ -8,18 +8,12 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The messages that the kernel has logged during a test program, each with the call that printed it. Calls count from
- * 1. Call 0 is the setup, which applies the program's settings. A {@link Recorder} makes the recording.
- */
+/** What the kernel has logged during a program, by call. Calls count from 1, and call 0 is the setup. */
 public record Recording(Program program, List<Hooks.Logged> log) {
     private static final int LOG_LINES_PER_CALL = 1_000;
     private static final String INDENT = "      ";
 
-    /**
-     * The number of the call at which a failure shows, from 1. For a failure that names no call, this is the call
-     * during which its report was logged, or else 1.
-     */
+    /** For a failure that names no call, this is the call during which its report was logged, or else 1. */
     public int callOf(Failure failure) {
         int report = indexInLog(failure);
         boolean namesNoCall = failure.call() == 0;
@@ -28,13 +22,12 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return Math.max(1, call);
     }
 
-    /** Returns this log up to the first line of the kernel's report of a failure. The failure's text has the rest. */
+    /** Ends with the first line of the kernel's report. The failure's text has the rest. */
     public Recording upTo(Failure failure) {
         return new Recording(
                 program, log.stream().limit(indexInLog(failure) + 1).toList());
     }
 
-    /** The index at which the kernel's report of a failure starts, or else the size of the log. */
     private int indexInLog(Failure failure) {
         for (int i = 0; i < log.size(); i++) {
             String text = log.get(i).text();
@@ -45,7 +38,6 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return log.size();
     }
 
-    /** The numbered calls, each followed by its log. */
     public List<String> lines() {
         List<String> calls = KernelCex.listing(program);
         List<String> lines = new ArrayList<>();
@@ -57,8 +49,7 @@ public record Recording(Program program, List<Hooks.Logged> log) {
     }
 
     /**
-     * Formats the logs of a test whose runs have had different outcomes, as a race may. There is one recording for each
-     * outcome. Messages that all recordings have come first, and are shown once. The rest follow by outcome.
+     * Formats one recording for each outcome of a test. Messages that all of them have come first, and are shown once.
      */
     public static List<String> messagesOf(List<Recording> outcomes) {
         List<List<String>> logs = outcomes.stream().map(Recording::messages).toList();
@@ -79,7 +70,6 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return lines;
     }
 
-    /** Each line of the log, prefixed with the call that has printed it. */
     private List<String> messages() {
         List<String> messages = new ArrayList<>();
         for (int call = 0; call <= program.calls().size(); call++) {
@@ -89,7 +79,6 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return messages;
     }
 
-    /** The lines that one call has logged, up to a limit. Call 0 is the setup. */
     private List<String> logOf(int call, String prefix) {
         List<String> lines = log.stream()
                 .filter(logged -> logged.call() == call)

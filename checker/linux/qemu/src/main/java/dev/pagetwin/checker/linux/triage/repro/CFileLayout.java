@@ -6,11 +6,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lays out the C file of a {@link ShortReproducer}: a comment, the includes, the helpers, and {@code main()}.
- *
- * <p>The <i>helpers</i> are C functions and macros from {@code helpers.txt}. Their text may contain lines that belong
- * elsewhere in the file. Such a line starts with a mark, and this class moves it. For example,
- * {@code -> setbuf(stdout, NULL);} goes to the top of {@code main()}.
+ * Lays out the C file of a {@link ShortReproducer}. A line of a helper that starts with a mark is moved: {@code ->
+ * setbuf(stdout, NULL);} goes to the top of {@code main()}.
  */
 final class CFileLayout {
     /** Marks a paragraph for the comment at the top of the C file. */
@@ -22,22 +19,13 @@ final class CFileLayout {
     /** Marks a statement that goes directly before the calls. If a parent forks children, each child runs it. */
     private static final String PROCESS_MARK = "=> ";
 
-    /** Matches a line of a helper that this class moves: an include, or a line with one of the three marks above. */
     private static final String MOVED_LINE = "(?m)^(#include|->|=>|--) .*\n";
 
-    /** The width of comments and statements. It leaves room for three tabs in 100 columns. */
+    /** Leaves room for three tabs in 100 columns. */
     private static final int WIDTH = 78;
 
     private CFileLayout() {}
 
-    /**
-     * Returns the text of the file.
-     *
-     * @param introduction the first paragraphs of the comment at the top
-     * @param parentStatements the statements of a parent process, which forks children to make the calls; may be empty
-     * @param callStatements the statements that make the calls
-     * @param takesArguments whether {@code main()} needs {@code argc} and {@code argv}
-     */
     static String source(
             List<String> introduction,
             String helpers,
@@ -51,7 +39,7 @@ final class CFileLayout {
         return withoutExtraBlankLines(source);
     }
 
-    /** Formats paragraphs as a C block comment. Asterisks in the text become dots, so that none can end the comment. */
+    /** Asterisks in the text become dots, so that none can end the comment. */
     private static String comment(Stream<String> paragraphs) {
         return paragraphs
                 .map(text -> String.join("\n * ", Wrap.words("", text.replace('*', '.'), WIDTH - " * ".length())))
@@ -66,7 +54,6 @@ final class CFileLayout {
                 .collect(Collectors.joining("", "#define _GNU_SOURCE\n", "\n"));
     }
 
-    /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
     private static String mainFunction(
             String helpers, List<String> parentStatements, List<String> callStatements, boolean takesArguments) {
         String body = Stream.of(
@@ -80,7 +67,7 @@ final class CFileLayout {
         return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
     }
 
-    /** Breaks a long statement between arguments. A statement with a string literal stays whole. */
+    /** A statement with a string literal stays whole. */
     private static String wrapStatement(String line) {
         int lastCommaThatFits = line.lastIndexOf(", ", WIDTH);
         if (line.length() <= WIDTH || lastCommaThatFits < 0 || line.contains("\"")) {
@@ -93,12 +80,10 @@ final class CFileLayout {
         return line.substring(0, end) + "\n" + wrapStatement(indent + line.substring(end));
     }
 
-    /** Reduces each run of blank lines to one, and removes those between two {@code #define} lines. */
     private static String withoutExtraBlankLines(String source) {
         return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
     }
 
-    /** Returns the rest of each line that starts with a mark. */
     private static Stream<String> linesMarked(String text, String mark) {
         return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
     }

@@ -9,19 +9,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Picks the includes, macros and functions that the C code of a {@link ShortReproducer} needs. They are in the resource
- * {@code helpers.txt}, in blocks such as this:
- *
- * <pre>
- * == open fcntl
- * #include &lt;fcntl.h&gt;
- * </pre>
- *
- * <p>A program gets a block if it uses one of the names in the heading. A heading may end with a condition,
- * {@code if NAME} or {@code unless NAME}. The name is that of a flag from {@link Placeholders}, which is 0 or 1.
+ * Picks the blocks of {@code helpers.txt} that a {@link ShortReproducer} needs: those with a heading, such as {@code ==
+ * open fcntl}, of which it uses a name. A heading may end with {@code if FLAG} or {@code unless FLAG}, for a flag of
+ * {@link Placeholders}.
  */
 final class CHelpers {
-    /** The blocks. The text before the first heading describes the format, and is skipped. */
+    /** The text before the first heading describes the format, and is skipped. */
     private static final List<Helper> HELPERS = Stream.of(
                     Resource.text(CHelpers.class, "helpers.txt").split("\n== "))
             .skip(1)
@@ -29,11 +22,8 @@ final class CHelpers {
             .toList();
 
     /**
-     * A block of helpers.txt.
-     *
-     * @param namePattern matches the identifiers that make a program need this code, such as {@code open|fcntl}
-     * @param flag the name after "if" or "unless" in the heading; empty if the block has no condition
-     * @param needsFlagSet true for "if", and false for "unless"
+     * {@code flag} is empty if the block has no condition. {@code needsFlagSet} is true for "if", and false for
+     * "unless".
      */
     private record Helper(String namePattern, String flag, boolean needsFlagSet, String code) {
         static Helper parse(String block) {
@@ -58,7 +48,6 @@ final class CHelpers {
 
     private CHelpers() {}
 
-    /** Returns the blocks that some code needs, in the order of the file and with their placeholders filled in. */
     static List<String> neededBy(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         // A block may use earlier blocks, so choose from the last to the first.
@@ -73,9 +62,8 @@ final class CHelpers {
         return needed;
     }
 
-    /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
     static boolean usesIdentifier(String code, String namePattern) {
-        // A helper's lines that start with "-- " are not C. They go into the comment at the top of the reproducer.
+        // A helper's lines that start with "-- " are not C.
         String withoutNotes = code.replaceAll("(?m)^-- .*", "");
         return Pattern.compile("\\b(" + namePattern + ")\\b")
                 .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))

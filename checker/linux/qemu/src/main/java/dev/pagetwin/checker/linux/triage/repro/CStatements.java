@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.triage.repro;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The lines of a C function's body, as {@link MainFunction} and its helpers write them. */
 final class CStatements {
     private final List<String> lines = new ArrayList<>();
     private String indent = "";
@@ -16,7 +15,7 @@ final class CStatements {
         lines.add(line);
     }
 
-    /** Makes {@link #add} indent by one tab, for the lines inside a block. Blocks are not nested. */
+    /** Blocks are not nested. */
     void indentFromNowOn() {
         indent = "\t";
     }

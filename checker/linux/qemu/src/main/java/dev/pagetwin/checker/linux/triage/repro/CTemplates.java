@@ -9,11 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The C templates for the calls of a test program. A {@link ShortReproducer}, a small generated C program that
- * reproduces a failure, is made from them. They are the rows of the resource {@code calls.txt}, such as
- * {@code ldg => load_tag({at})}.
- *
- * <p>A name in braces is a placeholder. {@link #fill} replaces it with a value from {@link Placeholders}.
+ * The C templates for the calls of a {@link ShortReproducer}. They are the rows of the resource {@code calls.txt}, such
+ * as {@code ldg => load_tag({at})}.
  */
 final class CTemplates {
     /** A placeholder with no other inside it: {@code {name}}, or {@code {name:a;b}} with alternatives. */
@@ -26,11 +23,9 @@ final class CTemplates {
             .toList();
 
     /**
-     * A line of calls.txt, in the format {@code CALL,CALL CONDITION => CODE}. The condition is optional.
+     * A line of calls.txt, in the format {@code CALL,CALL CONDITION => CODE}. The call {@code *} stands for all.
      *
-     * @param calls the names of the calls that the row is for, or {@code *} for all
-     * @param condition {@code file=text} limits the row to calls whose argument "file" is "text". A bare name, such as
-     *     {@code sealed}, limits it to calls in which that argument is not at its default. Empty for no condition.
+     * @param condition {@code file=text}, or a bare name for an argument that is not at its default, or empty
      */
     private record Row(List<String> calls, String condition, String code) {
         static Row parse(String line) {
@@ -55,11 +50,7 @@ final class CTemplates {
 
     private CTemplates() {}
 
-    /**
-     * Returns the code of the rows that fit a call, in order and with placeholders.
-     *
-     * @throws NoShortReproducer if an ordinary program cannot make the call
-     */
+    /** @throws NoShortReproducer if an ordinary program cannot make the call */
     static List<String> templatesFor(Call call) throws NoShortReproducer {
         List<String> rows =
                 ROWS.stream().filter(row -> row.fits(call)).map(Row::code).toList();

@@ -7,24 +7,16 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Set;
 
 /**
- * Writes the C statements for one call of a test program, from the call's template in {@link CTemplates}. The
- * statements go into a {@link ShortReproducer}, a small C program that reproduces a failure. They use these helpers of
- * {@code helpers.txt}:
- *
- * <ul>
- *   <li>{@code CHECK(call)} reports SKIP if the call fails, and {@code ERROR_OF(call)} gives its errno.
- *   <li>{@code fail_nth(n)} makes the n-th allocation from now on fail; 0 turns that off.
- * </ul>
+ * Writes the C statements for one call. Of the helpers, {@code CHECK(call)} reports SKIP if the call fails, and
+ * {@code fail_nth(n)} makes the n-th allocation from now on fail; 0 turns that off.
  */
 final class CallStatements {
-    /** The accesses that are CPU instructions, and so fail with a signal. All other calls return errors. */
+    /** CPU instructions fail with a signal. All other calls return errors. */
     private static final Set<CallType> INSTRUCTIONS =
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /** The counterexample: the failure, its program, and the settings of the kernel. */
     private final KernelCex cex;
 
-    /** The body of the reproducer's {@code main()}, to which the statements are added. */
     private final CStatements body;
 
     private final SettingStatements settings;
@@ -35,11 +27,7 @@ final class CallStatements {
         this.settings = settings;
     }
 
-    /**
-     * Adds a call without checking the values that it observes.
-     *
-     * @param mustSucceed whether an error makes the reproducer report SKIP; if not, errors are ignored
-     */
+    /** Checks no observed value. If the call {@code mustSucceed}, an error makes the reproducer report SKIP. */
     void add(Call call, boolean mustSucceed) throws NoShortReproducer {
         String code = expression(call);
         if (call.type() == CallType.THP) {
@@ -52,7 +40,6 @@ final class CallStatements {
         }
     }
 
-    /** Repeats an instruction for each page and each granule of its call. A granule is the 16 bytes with one tag. */
     private void addInstructionInLoops(Call call, String instruction) {
         boolean coversSeveralPages = call.has(Arg.LEN);
         boolean coversSeveralGranules = call.has(Arg.GRANULES);
@@ -70,14 +57,12 @@ final class CallStatements {
     }
 
     /**
-     * Adds a call in which one allocation is made to fail. The C variable {@code nth} says which allocation. If the
-     * call then returns an error and later calls need its effect, the call is made again without the injected failure.
-     * pagetwin has done the same in the run that found the failure.
+     * If the call returns an error and later calls need its effect, it is made again without the injected failure, as
+     * in the run that found the bug.
      */
     void addWithInjectedFailure(Call call) throws NoShortReproducer {
         boolean isSyscallWithEffect = !isInstruction(call) && !call.type().isInvisibleToProcess();
-        // Normally, later calls rely on every earlier call. But a program with unchecked=yes lets any call fail. There,
-        // later calls rely only on a fork, which creates their process.
+        // With unchecked=yes any call may fail, and later calls rely only on a fork, which creates their process.
         boolean mayAnyCallFail = cex.finding().program().setup().has(Arg.UNCHECKED);
         boolean isReliedOn = !mayAnyCallFail || call.type() == CallType.FORK;
         body.add("fail_nth(nth);");
@@ -92,7 +77,6 @@ final class CallStatements {
         }
     }
 
-    /** The C expression that makes a call. */
     String expression(Call call) throws NoShortReproducer {
         return CTemplates.fill(CTemplates.templatesFor(call).get(0), Placeholders.valuesFor(cex, call));
     }

@@ -14,19 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the body of {@code main()} for a {@link ShortReproducer}, a small C program that repeats a recorded failure of
- * a test program. The body has three parts:
- *
- * <ol>
- *   <li>the kernel settings, from {@link SettingStatements};
- *   <li>the calls, from {@link CallStatements};
- *   <li>the failing call with a check of the value that it observes, from {@link WrongValueCheck}.
- * </ol>
- *
- * <p>A crash or a leak has no value to check, so part 3 is missing. All calls then run in a child process, and its
- * parent looks for the crash or the leak afterwards. {@link ParentCheck} writes the parent's code.
- *
- * <p>If the program has several processes, {@link ProcessBlocks} keeps their calls in the recorded order.
+ * Writes the body of a {@link ShortReproducer}'s {@code main()}: the settings, the calls, and the check of a wrong
+ * value. A crash or a leak has no such value, and is left to {@link ParentCheck}.
  */
 final class MainFunction {
     private final Program program;
@@ -47,13 +36,11 @@ final class MainFunction {
     }
 
     /**
-     * Returns the lines of the function's body.
+     * {@code seen} is what each completed call observed in the recorded run.
      *
-     * @param seen what each completed call observed in the recorded run
      * @throws NoShortReproducer if an ordinary program cannot make the calls
      */
     List<String> statements(List<Observation> seen) throws NoShortReproducer {
-        // A crash or a leak has no wrong value.
         Mismatch wrongValue = failure.mismatch();
         List<Call> calls = callsToMake();
         if (wrongValue != null && seen.size() < calls.size()) {
@@ -90,10 +77,7 @@ final class MainFunction {
         return body.lines();
     }
 
-    /**
-     * Returns the calls up to the call with the wrong value, or all calls if the failure has no wrong value. Final
-     * exits are dropped, since one process must remain to report.
-     */
+    /** Final exits are dropped, since one process must remain to report. */
     private List<Call> callsToMake() {
         List<Call> calls = new ArrayList<>(
                 failure.mismatch() == null ? program.calls() : program.calls().subList(0, failure.call()));

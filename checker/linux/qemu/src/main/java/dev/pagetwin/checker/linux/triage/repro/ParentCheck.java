@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the part of a {@link ShortReproducer} that detects a crash or a leak. No call returns such a failure. So a
- * child makes the calls, and its parent then looks at the kernel's log or counters. The helper {@code in_child(n)}
- * forks n children in turn. It returns 1 in each of them, and 0 in the parent once all have ended.
+ * Writes the code that detects a crash or a leak, which no call returns: a child makes the calls, and its parent then
+ * looks at the log or the counters. {@code in_child(n)} returns 1 in each of n children in turn, and then 0 in the
+ * parent.
  */
 final class ParentCheck {
     /** The runs that let the caches fill before a leak is measured. */
     private static final int WARM_UP_RUNS = 20;
 
-    /** The runs over which a leak is measured. They must make the leak exceed the error of per-CPU counters. */
+    /** Enough to make the leak exceed the error of per-CPU counters. */
     private static final int LEAK_RUNS = 200;
 
     private ParentCheck() {}
@@ -25,8 +25,7 @@ final class ParentCheck {
     }
 
     /**
-     * Returns the first statements of {@code main()}. The parent returns in them, and only children go on to make the
-     * calls. Empty for a wrong value, which the process itself checks.
+     * Only children get past these statements. Empty for a wrong value, which the process itself checks.
      *
      * @throws NoShortReproducer if only pagetwin's guest has the counter that leaks
      */
@@ -42,10 +41,6 @@ final class ParentCheck {
         };
     }
 
-    /**
-     * The statements that run one child, and then report whether the C condition {@code passes} holds. If the crash
-     * needs the read of a counter's file, the parent reads that file before it reports.
-     */
     private static List<String> crashStatements(Failure crash, String passes) {
         String file = crash.counterFile();
         String report = "\treturn report(" + passes + ");";
@@ -70,10 +65,7 @@ final class ParentCheck {
         return longest.isBlank() ? "Call trace" : longest.strip();
     }
 
-    /**
-     * The statements that read the counter after the warm-up runs, and again after the measured runs. The test fails if
-     * the counter has grown by at least half of the recorded leak per run.
-     */
+    /** The test fails if the counter has grown by at least half of the recorded leak per run. */
     private static List<String> leakStatements(Failure failure) throws NoShortReproducer {
         List<String> lines = new ArrayList<>(List.of(
                 "for (long round = 0, before = 0; !in_child(round ? " + LEAK_RUNS + " : " + WARM_UP_RUNS
@@ -93,8 +85,8 @@ final class ParentCheck {
     }
 
     /**
-     * A leak counter is a sum of terms, each a number from a file. Returns the terms that any machine can read. The
-     * other terms are small corrections, or belong to the cgroups or the swap device of our guest.
+     * The terms that any machine can read. The others are small corrections, or belong to our guest's cgroups or swap
+     * device.
      */
     private static List<LeakCounter.Term> readableTerms(Failure failure) throws NoShortReproducer {
         LeakCounter counter = failure.leakCounter();

@@ -12,24 +12,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Computes the values of the placeholders in the C templates for one call of a test program. {@link CTemplates#fill}
- * inserts these values, to generate a C program that reproduces a failure.
- *
- * <p>A placeholder is a name in braces, such as <code>{len}</code>. Each argument of a call has a placeholder, and this
- * class adds some that are derived from the arguments. A value may itself contain placeholders.
- *
- * <p>An access to several pages or granules (the 16 bytes that share a tag) is generated inside C loops. In these
- * loops, the variable {@code i} counts pages and {@code g} granules.
+ * The values of the placeholders in one call's C templates: its arguments, and some derived ones. A value may itself
+ * contain placeholders. In the generated loops, {@code i} counts pages and {@code g} granules.
  */
 final class Placeholders {
     /** Matches the names of the calls for which the kernel's ABI accepts a tagged pointer as the address. */
     private static final String TAKES_TAGGED_POINTER =
             "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
 
-    /** The smallest page size. Such a page has 256 granules. */
     private static final int SMALLEST_PAGE_SIZE = 4096;
 
-    /** Matches a character that may not appear in the test's name, which becomes a C string. */
+    /** The test's name becomes a C string. */
     private static final String UNSAFE_IN_NAME = "[^\\w :.-]";
 
     private final KernelCex cex;
@@ -43,7 +36,6 @@ final class Placeholders {
         this.call = call;
     }
 
-    /** Returns the values of all placeholders for a call of the counterexample, by name. */
     static Map<String, Object> valuesFor(KernelCex cex, Call call) {
         Placeholders placeholders = new Placeholders(cex, call);
         placeholders.putArguments();
@@ -63,7 +55,7 @@ final class Placeholders {
         }
     }
 
-    /** Adds the ranges that a system call takes. The C macro {@code PAGE(n)} is the address of page n. */
+    /** The C macro {@code PAGE(n)} is the address of page n. */
     private void putRanges() {
         String rangeStart = tagged("PAGE({va})", rangeTag());
         values.put("pointer", rangeStart);
@@ -74,10 +66,6 @@ final class Placeholders {
         putFlag("moves", movesRange);
     }
 
-    /**
-     * The tag in the pointer to a call's range, or 0. This is the call's own tag if it has one. Otherwise it is 1 if
-     * the program has the setting {@code tagged=yes}, and the call accepts a tagged pointer.
-     */
     private int rangeTag() {
         if (call.has(Arg.VA_TAG)) {
             return call.get(Arg.VA_TAG);
@@ -86,18 +74,15 @@ final class Placeholders {
         return program.uses(Arg.TAGGED) && takesTag ? 1 : 0;
     }
 
-    /** Wraps the C expression for an address so that the pointer carries a tag, unless the tag is 0. */
     private static String tagged(String address, int tag) {
         return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
     }
 
-    /** Adds the address that a load or store accesses, and the value that a store writes. */
     private void putAccess() {
         values.put("at", accessedAddress());
         values.put("value", storedValue());
     }
 
-    /** Returns a C expression such as {@code PAGE(i) + GRANULE(g)}. The offset of granule 0 is left out. */
     private String accessedAddress() {
         String page = tagged(pageAddress(), call.get(Arg.VA_TAG));
         boolean needsOffset = call.get(Arg.GRANULE) != 0 || loopsOverGranules();
@@ -123,15 +108,11 @@ final class Placeholders {
         return call.get(Arg.GRANULES) != 1;
     }
 
-    /**
-     * Returns the C expression for the data or tag that a call stores, which may vary by page and by granule. For
-     * example, tag 3 that varies in both ways gives {@code (3 + i + g + g / 16) % 16}.
-     */
+    /** For example, tag 3 that varies by page and by granule gives {@code (3 + i + g + g / 16) % 16}. */
     private String storedValue() {
         boolean storesTags = call.type().takes(Arg.TAG);
         int possibleValues = storesTags ? Content.TAGS : Content.WRITABLE_BYTES;
         List<String> terms = new ArrayList<>(List.of(storesTags ? "{tag}" : "{data}"));
-        // With "vary", the value counts up from page to page, and i is the index of the page.
         if (call.has(Arg.VARY) && loopsOverPages()) {
             terms.add("i");
         }
@@ -146,7 +127,6 @@ final class Placeholders {
         return "(" + String.join(" + ", terms) + ") % " + possibleValues;
     }
 
-    /** Adds the sizes that the C helper functions need. They are the same for all calls. */
     private void putSizes() {
         int hugetlbOrder = program.setup().get(Arg.HUGETLB); // 0 without hugetlb
         // A program that uses hugetlb counts in huge pages, so its "page" can be larger than the kernel's.
@@ -164,10 +144,7 @@ final class Placeholders {
         values.put("pool-size", poolPages);
     }
 
-    /**
-     * Adds the data values that have a special meaning. A store of {@code data=7} writes a fixed pattern. But the
-     * values 201 to 254 stand for <i>noise</i>: pseudo-random bytes, which do not compress.
-     */
+    /** The data values 201 to 254 stand for <i>noise</i>: pseudo-random bytes, which do not compress. */
     private void putDataEncoding() {
         int lowestNoiseValue = Content.NOISE;
         values.put("noise", lowestNoiseValue);
@@ -184,7 +161,6 @@ final class Placeholders {
         return call.type().takes(Arg.DATA) && (startsWithNoise || mayCountUpToNoise);
     }
 
-    /** Adds a condition, by which a template chooses between two texts. */
     private void putFlag(String name, boolean isTrue) {
         values.put(name, isTrue ? 1 : 0);
     }

@@ -6,22 +6,9 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 
 /**
- * Writes the C code that lets the processes of a {@link ShortReproducer} make their calls in the recorded order.
- *
- * <p>If the program forks, all its processes run the same code, and each enters only its own blocks. The helper
- * {@code turn()} of {@code helpers.txt} makes them enter the blocks one after another:
- *
- * <pre>
- * supervise();          // the first process waits here, and makes no calls
- * if (turn('A')) {
- *         ...           // calls of process A
- * }
- * if (turn('B')) {
- *         ...           // calls of process B
- * }
- * </pre>
- *
- * <p>For a program without a fork or an exit, the methods write nothing.
+ * Writes the code that keeps the calls of several processes in the recorded order. All run the same code, and enter
+ * their own blocks, such as {@code if (turn('A'))}, one after another. The first process only supervises. Without a
+ * fork or an exit, the methods write nothing.
  */
 final class ProcessBlocks {
     private final List<Call> calls;
@@ -43,8 +30,7 @@ final class ProcessBlocks {
     }
 
     /**
-     * Opens the block for the call at this index, and closes the previous block. Consecutive calls of one process share
-     * a block. But a fork ends its block, so that the child does not make the parent's next calls.
+     * Consecutive calls of one process share a block. A fork ends it, so that the child does not make the next calls.
      */
     void openBlockFor(int index) {
         if (!hasSeveralProcesses) {

@@ -27,41 +27,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes a C program that reproduces a failure which a kernel patch causes. There are two kinds:
- *
- * <ul>
- *   <li>A {@link ShortReproducer} is an ordinary program, and is the first choice. It is compiled and run, and is used
- *       only if it fails on the patched kernel and passes on the base, the kernel without the patch.
- *   <li>Otherwise the result is the long {@link CReproducer}, which runs as init of a VM.
- * </ul>
- *
- * <p>An error in this class never changes whether the patch is blamed for the failure.
- *
- * <p>A reproducer prints its result in KTAP format, as a line that starts with {@code ok 1} or {@code not ok 1}.
- *
- * @param builder compiles C programs for the guest
- * @param scratch a directory for temporary files
- * @param stop tells when to stop waiting for a running reproducer
+ * Makes a C program that reproduces a failure: a {@link ShortReproducer} if it fails with the patch and passes on the
+ * base, or else the long {@link CReproducer}. An error here never changes whether the patch is blamed.
  */
 public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
-    /**
-     * The guest runs a program in time slices of about four million instructions each. A reproducer gets one slice, and
-     * at most this many more.
-     */
+    /** A time slice has about four million instructions. */
     private static final int MAX_FURTHER_SLICES = 100;
 
-    /**
-     * The result for the report: the source of the chosen C program, whether short or long.
-     *
-     * @param note how a short program was confirmed, or why the long reproducer is given instead
-     */
+    /** {@code note} says how a short program was confirmed, or why the long one is given. */
     public record Reproducer(String source, String note) {}
 
-    /**
-     * The short program if it fails on the patched kernel and passes on the base, or else the long reproducer.
-     *
-     * @param base runs the kernel without the patch
-     */
     public Reproducer of(KernelCex cex, Runner patched, Runner base) {
         try {
             return confirmedShortReproducer(cex, patched, base);
@@ -76,10 +51,6 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
     }
 
-    /**
-     * Writes the short program, and runs it on both kernels. Throws {@link NoShortReproducer} unless it tells them
-     * apart.
-     */
     private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortReproducer {
         ShortReproducer reproducer = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();
@@ -103,7 +74,6 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return new Reproducer(reproducer.source(), note);
     }
 
-    /** Returns the path of the program's swap device in the guest. The reproducer may need it as an argument. */
     private static String findSwapDevice(Runner runner, Call setup) {
         enableSwapDevice(runner, setup);
         String swaps = runner.vm().read("/proc/swaps").allText();
@@ -111,12 +81,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return swaps.replaceFirst("(?s)[^/]*(?<path>\\S*).*", "${path}");
     }
 
-    /**
-     * Whether the expected failure has presumably stopped the kernel: the failure is a crash other than a mere warning,
-     * and the reproducer has printed no result. The missing result then counts as reproducing the failure.
-     */
+    /** After a crash other than a warning, a missing result counts as reproducing the failure. */
     static boolean hasStoppedKernel(Failure failure, String output) {
-        // "ok 1 " is part of both results, "ok 1 ..." and "not ok 1 ...".
         return failure.source() == Failure.Source.CRASH
                 && failure.kind() != Failure.Kind.WARNING
                 && !output.contains("ok 1 ");
@@ -126,11 +92,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return new Reproducer(CReproducer.of(cex), "It runs as init of a VM. " + why + e.getMessage() + ".");
     }
 
-    /**
-     * Checks the KTAP result that a reproducer has printed in the guest.
-     *
-     * @throws NoShortReproducer unless the result is the wanted one
-     */
+    /** @throws NoShortReproducer unless the result is the wanted one */
     static void requireResult(KtapResult wanted, String output, String where) throws NoShortReproducer {
         String result = output.lines()
                 .filter(line -> line.matches("(not )?ok 1 .*"))
@@ -148,24 +110,16 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
     }
 
-    /** The reason why a short program is not used, such as "an ordinary program fails on the base". */
     private static NoShortReproducer unconfirmed(String outcome, String where) {
         return new NoShortReproducer("an ordinary program " + outcome + " " + where);
     }
 
-    /**
-     * Enables the swap device of the failing program's {@code setup}, by running a test program without calls. The
-     * reproducer has to make every other setting itself.
-     */
+    /** Only the swap device: the reproducer has to make every other setting itself. */
     private static void enableSwapDevice(Runner runner, Call setup) {
         Call onlySwap = Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP));
         runner.run(new Program(onlySwap, List.of()));
     }
 
-    /**
-     * Compiles a C program, and returns the files that a guest needs to run it, by path. The builder packs those files
-     * into a cpio archive, which is unpacked here.
-     */
     Map<String, byte[]> compile(String name, String source, List<String> arguments) {
         ByteArrayOutputStream archive = new ByteArrayOutputStream();
         Directories.withTemporary(
@@ -175,10 +129,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return Cpio.members(archive.toByteArray());
     }
 
-    /**
-     * Runs a compiled reproducer and returns its output. pagetwin's own checks are off, since they could end the run
-     * before the program has seen the failure.
-     */
+    /** pagetwin's own checks are off, since they could end the run before the program has seen the failure. */
     String run(Runner runner, Map<String, byte[]> files, Call setup) {
         builder.progress().at("confirming the C reproducer", /* steps= */ 0, /* max= */ 0);
         enableSwapDevice(runner, setup);
@@ -186,7 +137,6 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return execute(runner.vm());
     }
 
-    /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
     private String execute(Vm vm) {
         // Each request to the VM runs one slice.
         Trace slice = vm.startExecutable(/* delay= */ 0);

@@ -8,21 +8,16 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 
 /**
- * Writes the C statements with which a {@link ShortReproducer} configures the kernel, such as
- * {@code CHECK(setting("/sys/kernel/mm/transparent_hugepage/enabled", "always"));}.
- *
- * <p>Most settings come from the failing program's <i>setup</i>, a pseudo-call whose arguments configure the kernel. A
- * later call of the type {@code THP} can change which sizes of transparent huge pages are enabled.
+ * Writes the C statements with which a {@link ShortReproducer} configures the kernel, for the setup and for {@code THP}
+ * calls.
  */
 final class SettingStatements {
     private static final String THP_DIRECTORY = "/sys/kernel/mm/transparent_hugepage/";
 
-    /** The counterexample that the reproducer is made from. */
     private final KernelCex cex;
 
     private final Program program;
 
-    /** Collects the statements. */
     private final CStatements body;
 
     /** The setup or THP call whose sizes the statements so far have enabled. At first, no size is enabled. */
@@ -34,7 +29,6 @@ final class SettingStatements {
         this.body = body;
     }
 
-    /** Adds the settings that the user has given with {@code --set}, and then those of the program's setup. */
     void addInitialSettings() throws NoShortReproducer {
         for (Setting setting : cex.settings()) {
             body.add("if (!access(\"" + setting.path() + "\", F_OK))");
@@ -46,7 +40,6 @@ final class SettingStatements {
         addThpSettings(program.setup());
     }
 
-    /** Adds the sysfs writes that enable exactly the THP sizes of {@code wanted}, which is the setup or a THP call. */
     void addThpSettings(Call wanted) {
         // A PMD maps as many pages as one page table has entries, and an entry has the size of a long.
         int pmdOrder = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
@@ -59,10 +52,7 @@ final class SettingStatements {
         currentThp = wanted;
     }
 
-    /**
-     * Whether a setup or a THP call enables folios of an order. The call names one order, and with {@code smaller} also
-     * enables all lower orders.
-     */
+    /** With {@code smaller}, a call also enables all lower orders. */
     private static boolean enablesOrder(Call call, int order) {
         return order == call.get(Arg.ORDER) || (call.has(Arg.SMALLER) && order < call.get(Arg.ORDER));
     }
@@ -84,7 +74,6 @@ final class SettingStatements {
         }
     }
 
-    /** Adds a write to a sysfs file, unless the user has set that file with {@code --set}. */
     private void addUnlessSetByUser(String path, String value) {
         if (cex.settings().stream().noneMatch(setting -> setting.path().equals(path))) {
             body.add(settingStatement(path, value));

@@ -14,23 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A counterexample as a short, ordinary C program. Like a kernel selftest, the program prints KTAP, and exits with 0
- * (pass), 1 (fail) or 4 (skip).
- *
- * <p>{@link MainFunction} writes the statements that make the counterexample's calls, and {@link CHelpers} supplies the
- * C functions that they use. {@link CFileLayout} puts the file together.
- *
- * @param source the text of the C file
- * @param arguments the command-line arguments with which to run the program; {@link #DEVICE} is a placeholder for the
- *     path of the swap device
+ * A counterexample as a short, ordinary C program. Like a selftest, it prints KTAP, and exits with 0 (pass), 1 (fail)
+ * or 4 (skip). In {@code arguments}, {@link #DEVICE} stands for the path of the swap device.
  */
 record ShortReproducer(String source, List<String> arguments) {
     private static final String DEVICE = "SWAP_DEVICE";
 
     /**
-     * Translates a counterexample.
+     * {@code runner} has the failing kernel, and shows which of the calls succeed there.
      *
-     * @param runner runs the program on the failing kernel, to find out which of its calls succeed there
      * @throws NoShortReproducer if an ordinary program cannot cause or see the failure
      */
     static ShortReproducer of(KernelCex found, Runner runner) throws NoShortReproducer {
@@ -62,7 +54,6 @@ record ShortReproducer(String source, List<String> arguments) {
         }
     }
 
-    /** Runs a program, and returns what each completed call has returned or read. */
     private static List<Observation> observations(Runner runner, Program program) {
         Trace trace = runner.run(program).trace();
         List<Observation> observations = new ArrayList<>();
@@ -75,17 +66,13 @@ record ShortReproducer(String source, List<String> arguments) {
         return observations;
     }
 
-    /**
-     * The statements of a parent process, which forks children to make the calls. A parent is needed to look for a
-     * crash or a leak afterwards, or to make a different allocation fail in each child. Otherwise the list is empty.
-     */
+    /** A parent is needed only to look for a crash or a leak, or to make another allocation fail in each child. */
     private static List<String> parentStatements(KernelCex cex) throws NoShortReproducer {
         List<String> statements = new ArrayList<>(ParentCheck.statements(cex));
         statements.addAll(InjectionLoop.statements(cex.finding()));
         return statements;
     }
 
-    /** The text of the C functions and macros that the statements use. */
     private static String helpersFor(KernelCex cex, List<String> parentStatements, List<String> callStatements) {
         // A helper is picked if the code contains its name. Every program needs the helper named "main".
         String code = "main\n" + String.join("\n", parentStatements) + "\n" + String.join("\n", callStatements);
@@ -105,7 +92,6 @@ record ShortReproducer(String source, List<String> arguments) {
         return arguments;
     }
 
-    /** The first paragraph of the C file's comment, which says what fails. */
     private static String summary(KernelCex cex, String helpers) {
         String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
                 + cex.finding().failure().title() + ".";
@@ -121,7 +107,6 @@ record ShortReproducer(String source, List<String> arguments) {
         return summary;
     }
 
-    /** The command line with the path of the real swap device. */
     List<String> argumentsWith(String device) {
         return arguments.stream()
                 .map(word -> word.equals(DEVICE) ? device : word)

@@ -14,22 +14,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Extends a failing test program until the program itself reads a wrong value.
- *
- * <p>pagetwin inspects the kernel's page tables, so it often reports a bug before any data is damaged. But a
- * {@link ShortReproducer} is an ordinary C program, and cannot inspect them. So this class appends writes, swap-outs
- * and reads to the failing program. It tries several such extensions, and keeps the first that reads a wrong value.
+ * Extends a failing program with writes, swap-outs and reads until it reads a wrong value. pagetwin inspects the page
+ * tables, and so often reports a bug before any data is damaged; a {@link ShortReproducer} cannot.
  */
 final class VisibleDamage {
     private static final int SWAP_IO_MICROSECONDS = 100_000;
 
     private VisibleDamage() {}
 
-    /**
-     * Returns a counterexample whose failure an ordinary program can see.
-     *
-     * @throws NoShortReproducer if none is found
-     */
+    /** @throws NoShortReproducer if none is found */
     static KernelCex extendUntilVisible(KernelCex cex, Runner runner) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
         boolean readsWrongValue = failure.mismatch() != null;
@@ -51,9 +44,8 @@ final class VisibleDamage {
     }
 
     /**
-     * Returns the longer programs to try, in order. Each ends with reads by every process. A write before the
-     * reads reveals a page that is wrongly shared or writable. A swap-out before the reads reveals a page that is
-     * wrongly clean.
+     * A write before the reads reveals a page that is wrongly shared or writable, and a swap-out one that is wrongly
+     * clean.
      */
     private static List<Program> extendedPrograms(Program program) {
         List<Call> reads = oneCallPerProcess(program, CallType.READ);
@@ -70,18 +62,15 @@ final class VisibleDamage {
                 .toList();
     }
 
-    /**
-     * Returns a call of this type for each process that a program can have. Each call covers all pages, and a write
-     * stores the byte 1. {@link Program#withoutUndefinedCalls} later drops the calls of processes that do not exist.
-     */
+    /** {@link Program#withoutUndefinedCalls} later drops the calls of processes that do not exist. */
     private static List<Call> oneCallPerProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
         return Arg.MM.words().stream().map(mm -> call.with(Arg.MM, mm)).toList();
     }
 
     /**
-     * Adds a sleep after each page-out, so that its I/O completes. Otherwise, data that the program writes next could
-     * still reach the swap device as part of that I/O.
+     * Without a wait, data that the program writes next could still reach the swap device as part of the page-out's
+     * I/O.
      */
     private static Program withWaitsForIo(Program program) {
         List<Call> calls = new ArrayList<>();
@@ -94,10 +83,7 @@ final class VisibleDamage {
         return new Program(program.setup(), calls);
     }
 
-    /**
-     * Gives each write of the byte 1 a byte of its own. When the program was shrunk, its writes were changed to store 1
-     * where possible. A lost write then goes unnoticed, because the page already holds the same byte.
-     */
+    /** Shrinking has made the writes store 1, so a lost write would go unnoticed: the page already holds that byte. */
     private static Program withDistinctData(Program program) {
         List<Call> calls = new ArrayList<>();
         int writes = 0;

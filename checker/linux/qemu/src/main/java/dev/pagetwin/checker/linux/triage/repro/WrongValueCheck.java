@@ -13,29 +13,18 @@ import java.util.stream.Collectors;
 
 /**
  * Writes the end of a {@link ShortReproducer}: the call that has observed a wrong value, and the check that reports the
- * KTAP result. For a lost tag, the statements are like these:
- *
- * <pre>
- * long value = load_tag(PAGE(0));
- *
- * printf("# tag: found %ld, expected 1\n", value);
- * return report(value == 1);
- * </pre>
+ * result.
  */
 final class WrongValueCheck {
     private final Program program;
     private final Call call;
 
-    /** The wrong value that the call has found in the recorded run, and the values that would have been right. */
     private final Mismatch mismatch;
 
-    /** Translates calls to C. */
     private final CallStatements translator;
 
-    /** The statements so far, to which both this class and the translator append. */
     private final CStatements body;
 
-    /** Prepares the check of {@code call}, in which the recorded run has observed a wrong value. */
     WrongValueCheck(Program program, Call call, Mismatch mismatch, CallStatements translator, CStatements body) {
         this.program = program;
         this.call = call;
@@ -50,7 +39,6 @@ final class WrongValueCheck {
             body.add("fail_nth(nth);");
         }
         if (mismatch.kind() == Kind.WRONG_VMLCK) {
-            // VmLck is the amount of mlocked memory in /proc/self/status.
             addCheckForAllowedValues(translator.expression(call), "locked pages", mismatch.allowed());
         } else if (mismatch.kind() == Kind.WRONG_RESULT) {
             addResultCheck();
@@ -60,9 +48,8 @@ final class WrongValueCheck {
     }
 
     /**
-     * Checks a system call's result, which is a number of pages or a negative errno. The list of right results may be
-     * incomplete, so the check rejects only the recorded mistake. For example, if the call has returned 2 pages instead
-     * of 4, then any result above 2 passes.
+     * The list of right results may be incomplete, so only the recorded mistake is rejected: if the call has returned 2
+     * pages instead of 4, any result above 2 passes.
      */
     private void addResultCheck() throws NoShortReproducer {
         long expected = mismatch.allowed().get(0);
@@ -77,10 +64,6 @@ final class WrongValueCheck {
         }
     }
 
-    /**
-     * Adds a memory access that went wrong at one page of its range. The access is split in two: the pages before the
-     * wrong page, and then the wrong page alone, with the check.
-     */
     private void addAccessCheck() throws NoShortReproducer {
         int pagesBefore = mismatch.page();
         if (pagesBefore > 0) {
@@ -94,7 +77,6 @@ final class WrongValueCheck {
         }
     }
 
-    /** Adds a read of the one granule (16 bytes) whose data or tag is wrong, and its check. */
     private void addContentCheck(Call access) throws NoShortReproducer {
         boolean isTagWrong = mismatch.kind() == Kind.LOST_TAGS || mismatch.kind() == Kind.WRONG_TAGS;
         Call read = access;
@@ -106,7 +88,6 @@ final class WrongValueCheck {
         addCheckForAllowedValues(code, isTagWrong ? "tag" : "data", mismatch.allowed());
     }
 
-    /** Adds an access that has wrongly faulted or not faulted, and its check. */
     private void addFaultCheck(Call access) throws NoShortReproducer {
         Fault found = toFault(mismatch.found());
         if (CallStatements.isInstruction(access)) {
@@ -123,12 +104,10 @@ final class WrongValueCheck {
         }
     }
 
-    /** Adds an access without a check of its value. If it is a system call and fails, the reproducer reports SKIP. */
     private void addUncheckedAccess(Call access) throws NoShortReproducer {
         translator.add(access, /* mustSucceed= */ true);
     }
 
-    /** Whether one of the allocations of this very call is made to fail. */
     private boolean injectsIntoThisCall() {
         return call.has(Arg.FAIL_NTH);
     }
@@ -138,7 +117,6 @@ final class WrongValueCheck {
         return Fault.values()[(int) ordinal];
     }
 
-    /** The C name of the errno in a result, such as {@code EINVAL}; "0" for a success. */
     private static String errnoName(long result) {
         return result < 0 ? Errno.text(result).replace("-", "") : "0";
     }
@@ -151,7 +129,6 @@ final class WrongValueCheck {
         };
     }
 
-    /** Adds the last statements, which pass if {@code code} gives one of the allowed values. */
     private void addCheckForAllowedValues(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
         String isAllowed =
@@ -160,12 +137,8 @@ final class WrongValueCheck {
     }
 
     /**
-     * Adds the last statements, which evaluate an expression, print its value and report the result.
-     *
-     * @param code the C expression, whose result is stored in the variable {@code value}
-     * @param label what the value is, for the message
-     * @param expected the expected value in words, for the message
-     * @param passes a C condition on {@code value}
+     * {@code passes} is a C condition on {@code value}, the result of {@code code}. {@code label} and {@code expected}
+     * are for the message.
      */
     private void addCheck(String code, String label, String expected, String passes) {
         body.add("long value = " + code + ";");
@@ -176,8 +149,7 @@ final class WrongValueCheck {
         String print = "printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);";
         boolean injectsIntoAnyCall = program.uses(Arg.FAIL_NTH);
         if (injectsIntoAnyCall) {
-            // InjectionLoop forks one child for each allocation that is to fail, and each child gets here. A child that
-            // passes exits silently, so that the next is tried. Only a child that fails reports.
+            // Each child of InjectionLoop gets here. One that passes exits silently, so that the next is tried.
             body.add("if (" + passes + ")");
             body.add("\treturn 0;");
             body.add(print);

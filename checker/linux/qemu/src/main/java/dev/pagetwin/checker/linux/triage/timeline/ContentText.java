@@ -6,15 +6,13 @@ import java.util.List;
 
 /** Formats the data or the tags of a page in a few characters, for a {@link StateTable}. */
 final class ContentText {
-    /** How many runs of equal granules are spelled out in a page's content. */
     private static final int RUNS_SHOWN = 3;
 
     private ContentText() {}
 
     /**
-     * Formats the data or the tags of a page as runs of equal values. There is one value for each granule, the part of
-     * a page that has one tag. For example, {@code 7*2,1,0...} is 7 in two granules, 1 in the next, and 0 up to the
-     * end. After the first few runs, a hash stands for the rest.
+     * Formats runs of equal granules: {@code 7*2,1,0...} is 7 in two granules, 1 in the next, and 0 up to the end.
+     * After the first few runs, a hash stands for the rest.
      */
     static String of(Content content, Content.Field field) {
         List<String> runs = new ArrayList<>();

@@ -9,32 +9,13 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
-/**
- * Says in words how the pages of a failing program differ between the patched kernel and its base, the kernel without
- * the patch. The input is a {@link StateTable}, which lists the state of the pages after each call. A row of that table
- * is a group of pages in the same state. The text is for a mail or the terminal. This example is about virtual page 0
- * of process A:
- *
- * <pre>
- * First difference: after call 3, in mm=A va=0
- *   base:  PTE dirty
- *   patch: PTE without dirty
- * </pre>
- */
+/** Says in words, for a mail or the terminal, where the two kernels of a {@link StateTable} differ. */
 final class DifferenceText {
-    /** The column at which the text is wrapped, so that it fits in a mail. */
+    /** Fits in a mail. */
     private static final int WIDTH = 78;
 
-    /** The most rows that {@link #allLines} lists. */
     private static final int MAX_DIFFERENCES = 8;
 
-    /**
-     * How the pages of a row differ after a call.
-     *
-     * @param pages names the pages, such as {@code mm=A va=0-3}
-     * @param base describes the differing fields on the base
-     * @param patch describes the same fields on the patched kernel
-     */
     private record Difference(int call, String pages, String base, String patch) {
         List<String> lines(String heading) {
             List<String> lines = new ArrayList<>(Wrap.words(heading, "after call " + call + ", in " + pages, WIDTH));
@@ -50,7 +31,6 @@ final class DifferenceText {
         this.table = table;
     }
 
-    /** A heading and a line for each kernel, about the first pages that differ. Empty if none do. */
     List<String> firstDifferenceLines() {
         List<Difference> differences = differences();
         if (differences.isEmpty()) {
@@ -63,7 +43,6 @@ final class DifferenceText {
         return lines;
     }
 
-    /** The first difference, the other rows that differ, and what could not be compared. */
     List<String> allLines() {
         List<Difference> differences = differences();
         List<String> lines = new ArrayList<>(firstDifferenceLines());
@@ -84,11 +63,10 @@ final class DifferenceText {
         return lines;
     }
 
-    /** The rows in which the kernels differ. A difference that persists is listed only for the first call. */
+    /** A difference that persists is listed only for the first call. */
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
-        // A row's call is the one after which its pages were read. With a base, the tested kernel is the patched one.
         table.rowsByLastCall().forEach((call, rows) -> {
             for (PageRow row : rows) {
                 PageReading onBase = row.base();
@@ -105,12 +83,6 @@ final class DifferenceText {
         return List.copyOf(differences.values());
     }
 
-    /**
-     * Describes the differing fields of a page on one kernel, such as {@code PTE writable; folio without dirty}. The
-     * fields are grouped by what they describe, such as the PTE or the folio.
-     *
-     * @param other the same page on the other kernel
-     */
     private static String describe(PageReading page, PageReading other, List<PageField> fields) {
         StringJoiner text = new StringJoiner("; ");
         for (PageField.Group group : PageField.Group.values()) {
@@ -136,7 +108,6 @@ final class DifferenceText {
         return text.toString();
     }
 
-    /** Joins the values of these fields, as in {@code writable dirty}. A flag that is clear is left out. */
     private static String words(PageReading page, List<PageField> fields) {
         return fields.stream().map(page::word).filter(word -> !word.isEmpty()).collect(Collectors.joining(" "));
     }

@@ -5,13 +5,8 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import java.util.List;
 
-/**
- * A kernel whose pages a {@link StateTable} shows.
- *
- * @param whyNotFullyReadable why the plugin cannot read all of its state; empty if it can
- */
+/** {@code whyNotFullyReadable} is empty if the plugin can read all of the kernel's state. */
 public record InspectedKernel(Runner runner, String whyNotFullyReadable) {
-    /** The kernel of a runner whose guests have this configuration. */
     public static InspectedKernel of(Runner runner, VmConfig vm) {
         if (!vm.isMonitored()) {
             return new InspectedKernel(runner, "the kernel runs with " + VmConfig.NO_MONITORS);

@@ -5,14 +5,10 @@ import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.List;
 import java.util.Map;
 
-/** Finds leaked swap slots in the kernel state that our QEMU plugin has read, for a row of a {@link StateTable}. */
+/** Finds the swap slots that have a count or saved tags although no PTE refers to them. */
 final class LeakedSlots {
     private LeakedSlots() {}
 
-    /**
-     * Describes the first swap slot that has a count or saved tags although no PTE refers to it. All fields are clear
-     * if there is none.
-     */
     static PageReading describeFirst(GuestState pluginState, boolean readsSavedTags) {
         List<GuestState.Slot> leaked = pluginState.slots().stream()
                 .filter(slot -> isLeaked(slot, pluginState))
@@ -31,7 +27,6 @@ final class LeakedSlots {
         return new PageReading(words, /* frame= */ "", name);
     }
 
-    /** Whether no PTE refers to a slot, although it has a swap count, or is free and still has saved tags. */
     private static boolean isLeaked(GuestState.Slot slot, GuestState pluginState) {
         boolean inPte = pluginState.mappings().stream().anyMatch(mapping -> mapping.slot() == slot.entry());
         boolean isFreeWithTags = slot.use() == GuestState.Use.FREE && slot.savedTags();

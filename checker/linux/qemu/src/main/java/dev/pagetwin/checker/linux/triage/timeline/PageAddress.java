@@ -7,15 +7,10 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import java.util.List;
 import java.util.StringJoiner;
 
-/** A virtual page of a process, numbered as in a program's calls. */
 record PageAddress(int mm, int va) implements Comparable<PageAddress> {
-    /**
-     * A pseudo-page for the leaked swap slots: those that have a count or saved tags although no PTE refers to them. It
-     * sorts last.
-     */
+    /** A pseudo-page for the {@code LeakedSlots}. It sorts last. */
     static final PageAddress LEAKED_SLOTS = new PageAddress(Memory.PROCESSES, 0);
 
-    /** A call of this type on this page. */
     Call call(CallType type) {
         return Call.of(type).with(Arg.MM, mm).with(Arg.VA, va);
     }
@@ -30,7 +25,6 @@ record PageAddress(int mm, int va) implements Comparable<PageAddress> {
                 + ranges(pages.stream().map(PageAddress::va).toList());
     }
 
-    /** Formats ascending numbers, such as {@code 0-3,8}. */
     static String ranges(List<Integer> numbers) {
         StringJoiner text = new StringJoiner(",");
         int start = 0;

@@ -15,10 +15,8 @@ import java.util.stream.Stream;
  * @param slot the swap device and offset, or empty
  */
 public record PageReading(Map<PageField, String> words, String frame, String slot) {
-    /** No field was read. */
     public static final PageReading UNREAD = new PageReading(Map.of(), "", "");
 
-    /** Returns a new, modifiable map in which each field is read and clear. */
     static Map<PageField, String> allFieldsClear() {
         Map<PageField, String> words = new EnumMap<>(PageField.class);
         for (PageField field : PageField.values()) {
@@ -40,7 +38,6 @@ public record PageReading(Map<PageField, String> words, String frame, String slo
                 .toList();
     }
 
-    /** Whether there is no PTE, folio or slot to show. */
     boolean isVacant() {
         String noPte = PageSummary.EMPTY.words().get(0);
         return words.values().stream().allMatch(word -> word.isEmpty() || word.equals(noPte));

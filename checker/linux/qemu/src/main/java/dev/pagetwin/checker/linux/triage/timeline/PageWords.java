@@ -9,20 +9,14 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one page of a real kernel for a {@link StateTable}: a short word for each {@link PageField}, such as
- * {@code writable}, {@code dirty} or {@code mapcount=2}.
- *
- * <p>The input is a {@link ProbedPage}. Most of it comes from procfs and the page tables. Some details, such as swap
- * counts, are known only if our QEMU plugin could read them from the kernel's memory. Otherwise their fields are marked
- * as <i>unread</i>, and are not compared between kernels.
+ * Describes a {@link ProbedPage} with a short word for each {@link PageField}, such as {@code mapcount=2}. A field that
+ * the QEMU plugin could not read is <i>unread</i>, and is not compared between kernels.
  */
 final class PageWords {
     private final ProbedPage page;
 
-    /** The same input, decoded into the terms of pagetwin's Java model, such as {@code Flag.EXCLUSIVE}. */
     private final PageSummary decoded;
 
-    /** Whether the plugin can read the tags that this kernel has saved for a page in swap. */
     private final boolean canReadSavedTags;
 
     private final Description description = new Description();
@@ -33,12 +27,7 @@ final class PageWords {
         this.canReadSavedTags = canReadSavedTags;
     }
 
-    /**
-     * Returns the description of this page.
-     *
-     * @param vma the VMA that contains the page
-     * @param content the page's data and tags; null if they were not read
-     */
+    /** {@code content} is null if it was not read. */
     PageReading describe(Vma vma, @Nullable Content content) {
         addPte();
         description.set(PageField.BACKING, kindOfFolio());
@@ -49,8 +38,7 @@ final class PageWords {
             return describeSwapEntry();
         }
         if (vma.fileBacked() && !hasRawFlag("resident")) {
-            // This may be a shmem page in swap. Shmem keeps its swap entries in the page cache, which the plugin does
-            // not read. So we cannot tell whether there is a slot.
+            // This may be a shmem page in swap, whose entry is in the page cache, which the plugin does not read.
             markSlotUnread();
         }
         return description.toReading(/* frame= */ "", /* slot= */ "");
@@ -180,12 +168,10 @@ final class PageWords {
         return decoded.folio() == PageSummary.Backing.ZERO_PAGE;
     }
 
-    /** Whether the guest has reported a flag from pagemap, kpageflags or the hardware PTE. */
     private boolean hasRawFlag(String name) {
         return page.flags().has(name);
     }
 
-    /** Builds a {@link PageReading}. At first, every field counts as read, and has nothing to show. */
     private static final class Description {
         private final Map<PageField, String> words = PageReading.allFieldsClear();
 
@@ -193,7 +179,6 @@ final class PageWords {
             words.put(field, word);
         }
 
-        /** Shows the word only if the flag is set. */
         void setFlag(PageField field, String word, boolean isSet) {
             words.put(field, isSet ? word : "");
         }

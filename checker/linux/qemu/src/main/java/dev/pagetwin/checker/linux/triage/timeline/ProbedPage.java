@@ -14,16 +14,11 @@ import dev.pagetwin.checker.model.script.page.PageSummary;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What is known about one page of a real kernel, which runs as a QEMU guest. {@link PageWords} puts this into words.
+ * What the guest reports of one page, and what the QEMU plugin has read from the kernel's memory.
  *
- * <p>There are two sources. The guest itself reports its procfs files and page tables. Our QEMU plugin reads further
- * details from the kernel's memory, but does not always succeed.
- *
- * @param flags the page's flags, which are looked up by name. Some come from pagemap ("present", "swapped"), some from
- *     kpageflags ("anon", "huge", "tail", "swapcache"), and some from the hardware PTE ("valid", "user", "cont").
+ * @param flags from pagemap, kpageflags and the hardware PTE
  * @param pfnOrSwapEntry from pagemap: the PFN of a present page, or else the swap entry
- * @param modelPage the same page in the terms of pagetwin's Java model of the kernel
- * @param pluginState the kernel's state as the plugin has read it; null if it has read nothing, or missed this page
+ * @param pluginState null if the plugin has read nothing, or missed this page
  */
 record ProbedPage(
         PageState flags,
@@ -37,12 +32,7 @@ record ProbedPage(
     /** Swap types below this count as devices. Markers, migration entries and hwpoison entries have higher types. */
     private static final int FIRST_NON_DEVICE_TYPE = 16;
 
-    /**
-     * Gathers the data on one page from the trace of a run. The program must contain an {@code observe view=each} call
-     * for just this page. That call makes the guest report the page's state.
-     *
-     * @param callNumber the position of the observe call in the program, counted from 1
-     */
+    /** The call {@code callNumber}, counted from 1, must be an {@code observe view=each} of just this page. */
     static ProbedPage of(Program program, Trace trace, int callNumber, int pageSize) {
         Call call = program.calls().get(callNumber - 1);
         // The guest reports a descriptor, a raw page table entry, for each base page. But if the program uses hugetlb,
@@ -74,7 +64,6 @@ record ProbedPage(
         return pluginState != null;
     }
 
-    /** The page's frame as the plugin has read it, or null. */
     GuestState.@Nullable Frame pluginFrame() {
         if (pluginState == null) {
             return null;
@@ -85,7 +74,7 @@ record ProbedPage(
                 .orElse(null);
     }
 
-    /** Whether the PTE names a slot on a swap device. A migration entry, for example, only has the same format. */
+    /** A migration entry, for example, has the same format, but names no slot. */
     boolean isSwapEntry() {
         return flags.has("swapped") && swapType() < FIRST_NON_DEVICE_TYPE;
     }
@@ -96,18 +85,15 @@ record ProbedPage(
         return swapType() + ":" + swapOffset;
     }
 
-    /** The swap type in the low bits of a swap entry, which tells its device. */
     private long swapType() {
         return pfnOrSwapEntry % (1 << SWAP_TYPE_BITS);
     }
 
-    /** The kind of PTE as the model names it, such as {@code writable}. */
     String modelKindOfPte() {
         // A PageSummary's words begin with the kind of PTE, and then the kind of folio.
         return modelPage.words().get(0);
     }
 
-    /** The kind of folio, as the model names it. */
     String modelKindOfFolio() {
         return modelPage.words().get(1);
     }

@@ -15,19 +15,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Chooses which pages of a failing program are inspected for the failure report, and when. A {@link TimelineReader}
- * carries the plan out: it runs the program again, pauses it after a step, and reads the state of the pages. A step is
- * one call, or several calls that race.
+ * Chooses which pages of a failing program are inspected, and after which steps; a step is one call, or several that
+ * race. Each pause costs a new run, so a long program is paused only after its last steps.
  *
- * <p>Each pause costs a new run of the program. So a long program is paused only after its last steps. If the program
- * maps many pages, only some are read: the page with the wrong value, and pages around the ends of the calls' ranges.
- *
- * @param finding the failure, with its program
- * @param pauses the steps after which the pages are read
- * @param pages the numbers of the virtual pages to read, in ascending order; they are read in every process
- * @param isPartial whether the plan leaves out some mapped pages or some early steps
- * @param readsContent whether data and tags are read too
- * @param notes sentences for the user on what is left out
+ * @param pages in ascending order; they are read in every process
  */
 record ReadingPlan(
         Finding finding,
@@ -36,18 +27,13 @@ record ReadingPlan(
         boolean isPartial,
         boolean readsContent,
         List<String> notes) {
-    /** The most steps after which pages are read. */
     private static final int MAX_PAUSES = 24;
 
-    /** The most pages that are read in each process: enough for two contpte blocks of 4K pages. */
+    /** Enough for two contpte blocks of 4K pages. */
     private static final int MAX_PAGES = 32;
 
     /**
-     * A point at which the program is paused for a reading: the end of a step.
-     *
-     * @param firstCall the step's first call, counted from 1
-     * @param lastCall the step's last call; only a race has more than one call
-     * @param predictedMemory the processes and their VMAs after the step, as the specification predicts them
+     * The end of a step. Calls count from 1, and {@code predictedMemory} is the specification's state after the step.
      */
     record Pause(int firstCall, int lastCall, Memory predictedMemory) {
         boolean includesCall(int call) {
@@ -86,7 +72,6 @@ record ReadingPlan(
         return new ReadingPlan(finding, pauses, pages, isPartial, readsContent, notes);
     }
 
-    /** The pages to read in the processes that exist at a pause. */
     List<PageAddress> addresses(Pause pause) {
         List<PageAddress> addresses = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -99,10 +84,7 @@ record ReadingPlan(
         return addresses;
     }
 
-    /**
-     * Returns a pause after each step, up to and including the failing step. The list ends earlier at a step whose
-     * effect the specification cannot predict.
-     */
+    /** Ends with the failing step, or earlier at one whose effect the specification cannot predict. */
     private static List<Pause> pausesUntilFailure(Finding finding) {
         List<Pause> pauses = new ArrayList<>();
         Memory memory = Memory.initial(finding.program().setup());
@@ -123,7 +105,6 @@ record ReadingPlan(
         return pauses;
     }
 
-    /** The pages that are in a VMA of any process at any time. */
     private static List<Integer> mappedPages(List<Pause> pauses) {
         BitSet mapped = new BitSet();
         for (Pause pause : pauses) {
@@ -142,10 +123,7 @@ record ReadingPlan(
         return mapped.stream().boxed().toList();
     }
 
-    /**
-     * The pages that are most likely to explain the failure, the most likely first. First comes the page with the wrong
-     * value. Then come the pages at both ends of each call's range, from the last call backwards.
-     */
+    /** The page with the wrong value comes first, then the ends of each call's range, from the last call backwards. */
     private static Set<Integer> pagesByRelevance(Finding finding) {
         List<Call> calls = finding.program().calls();
         Set<Integer> pages = new LinkedHashSet<>();
@@ -166,11 +144,7 @@ record ReadingPlan(
         return pages;
     }
 
-    /**
-     * Returns the address {@code va} of a page, and every address that the page may have had before the earlier calls
-     * moved it. The page may have been damaged at any of these addresses. For example, if an mremap has moved pages 0-3
-     * to 8-11, then address 9 gives 9 and 1.
-     */
+    /** A page may have been damaged at any address that it had before the earlier calls moved it. */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
         for (int i = earlier.size() - 1; i >= 0; i--) {
@@ -182,7 +156,6 @@ record ReadingPlan(
         return addresses;
     }
 
-    /** For each of the addresses to which a call has moved a page, returns the address from which that page came. */
     private static List<Integer> addressesBeforeMove(Call move, Set<Integer> addressesAfter) {
         List<Integer> sources = new ArrayList<>();
         for (int address : addressesAfter) {
@@ -194,12 +167,10 @@ record ReadingPlan(
         return sources;
     }
 
-    /** Whether a call moves pages to another address, as mremap does. */
     private static boolean movesPages(Call call) {
         return call.type().takes(Arg.TO);
     }
 
-    /** The first and the last page of a range, and then the pages just before and after it. */
     private static List<Integer> aroundEnds(Range range) {
         return List.of(range.va(), range.end() - 1, range.va() - 1, range.end());
     }

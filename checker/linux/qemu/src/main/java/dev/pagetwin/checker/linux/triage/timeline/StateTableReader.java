@@ -17,29 +17,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Makes a {@link StateTable}, which shows the pages of a failing program side by side on two kernels: the tested
- * kernel, and its base, the kernel without the patch. If no patch is being tested, there is no base.
- *
- * <p>This class first reads a {@link Timeline} from each kernel: the state of the pages after each step of the program.
- * A step is one call, or several calls that race, and is identified by the number of its last call. The class then
- * merges the two timelines into rows.
- */
+/** Makes a {@link StateTable}, by merging a {@link Timeline} of each kernel into rows. */
 final class StateTableReader {
-    /** Stands in for the call before the first. Calls are numbered from 1. */
     private static final int BEFORE_FIRST_CALL = 0;
 
-    /** Pages share a row if they are in the same process, and have the same field values on each kernel. */
     private record RowKey(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
     private StateTableReader() {}
 
-    /**
-     * Runs the failing program again on each kernel, and returns the table.
-     *
-     * @param callsBeforeSnapshot if the failing run has started from a snapshot of the VM, the number of calls that
-     *     had run before that snapshot; otherwise 0
-     */
     static StateTable read(
             Finding finding,
             int callsBeforeSnapshot,
@@ -69,10 +54,6 @@ final class StateTableReader {
         return new StateTable(steps, /* hasBase= */ base != null, plan.isPartial(), whereStopped, notes);
     }
 
-    /**
-     * Merges two timelines. A step shows the pages that it has changed on either kernel. The last step also shows all
-     * other pages in use.
-     */
     private static SortedMap<Integer, List<PageRow>> rowsByStep(ReadingPlan plan, Timeline base, Timeline tested) {
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previousCall = BEFORE_FIRST_CALL;
@@ -90,7 +71,6 @@ final class StateTableReader {
         return steps;
     }
 
-    /** Returns the pages that a step has changed on one kernel. The last step also gets the unchanged pages in use. */
     private static List<PageAddress> pagesToShow(
             Map<PageAddress, PageReading> beforeStep, Map<PageAddress, PageReading> afterStep, boolean isLastStep) {
         List<PageAddress> shown = new ArrayList<>();
@@ -103,21 +83,19 @@ final class StateTableReader {
     }
 
     private static boolean shouldShow(PageAddress address, PageReading before, PageReading after, boolean isLastStep) {
-        // A page is in use if it has a PTE, a folio or a swap slot.
         boolean isInUse = !after.isVacant();
         if (isInUse) {
             return isLastStep || !after.equals(before);
         }
         if (address.equals(PageAddress.LEAKED_SLOTS)) {
-            // This made-up address lists a leaked swap slot. If the slot is gone from there, our QEMU plugin may just
-            // have lost sight of it. Do not suggest that the leak has ended.
+            // If a leaked slot is gone, the plugin may just have lost sight of it. Do not suggest that the leak has
+            // ended.
             return false;
         }
         boolean wasInUse = !before.isVacant();
         return wasInUse;
     }
 
-    /** Groups the pages into rows. Pages with an equal {@link RowKey} share a row. */
     private static List<PageRow> rows(
             SortedSet<PageAddress> shown, Map<PageAddress, PageReading> base, Map<PageAddress, PageReading> tested) {
         Map<RowKey, List<PageAddress>> groups = new LinkedHashMap<>();
@@ -138,7 +116,6 @@ final class StateTableReader {
         return pages.getOrDefault(address, PageReading.UNREAD);
     }
 
-    /** The notes of both kernels. A note that only one kernel has gets "Base: " or "Patch: " in front. */
     private static Set<String> mergeNotes(List<String> baseNotes, List<String> patchedNotes) {
         Set<String> notes = new LinkedHashSet<>();
         baseNotes.forEach(note -> notes.add(patchedNotes.contains(note) ? note : "Base: " + note));
@@ -146,7 +123,6 @@ final class StateTableReader {
         return notes;
     }
 
-    /** Returns a sentence that names the first call after which a kernel was not read; empty if there is none. */
     private static String whereReadingStopped(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
             if (!timeline.steps().containsKey(pause.lastCall())) {

@@ -23,26 +23,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Reads the pages of a failing program after a given step, for a {@link TimelineReader}. A step is one call, or calls
- * that race. Calls are numbered from 1.
- *
- * <p>The program runs to the end of the step, and then makes <i>probes</i>: extra calls that inspect the pages. There
- * are two rounds. First, OBSERVE calls report the state of each page without touching it. Then READ calls fetch the
- * contents, which changes that state. Our QEMU plugin adds what it can read from the kernel's memory.
- *
- * <p>One instance serves all steps of a program, and collects what they have shown.
+ * Reads the pages after a step, with extra calls, the <i>probes</i>. OBSERVE calls come first, since they do not touch
+ * the pages, while the READs of their contents change their state.
  */
 final class StepReader {
-    /** The {@code view} in which an OBSERVE call reports the state of each page in its range. */
     private static final String REPORT_EACH_PAGE = "each";
 
     private final ReadingPlan plan;
     private final InspectedKernel kernel;
 
-    /** The pages that were read after each step, by the number of the step's last call. */
+    /** Keyed by the number of a step's last call. */
     private final Map<Integer, Map<PageAddress, PageReading>> pagesByStep = new HashMap<>();
 
-    /** The steps after which the plugin has failed to read a page, each as the number of its last call. */
+    /** Each step as the number of its last call. */
     private final SortedSet<Integer> stepsUnreadByPlugin = new TreeSet<>();
 
     private boolean mayHaveReadForeignData;
@@ -60,16 +53,11 @@ final class StepReader {
         return List.copyOf(stepsUnreadByPlugin);
     }
 
-    /** Whether some page has held a wrong value that may come from another process. */
     boolean mayHaveReadForeignData() {
         return mayHaveReadForeignData;
     }
 
-    /**
-     * Runs the program from the VM's snapshot to the end of a step, and records its pages.
-     *
-     * @return {@code PAUSED} on success, and otherwise how the run has ended
-     */
+    /** Returns {@code PAUSED} on success, and otherwise how the run has ended. */
     Trace.End read(Vm vm, Pause pause) {
         ProbedRun run = new ProbedRun(vm, plan.finding().program(), pause.lastCall());
         Map<PageAddress, Integer> observeCallNumbers = new LinkedHashMap<>();
@@ -100,7 +88,6 @@ final class StepReader {
         return Trace.End.PAUSED;
     }
 
-    /** The second round: returns the data and tags of each page that can be read without a fault. */
     private Map<PageAddress, Content> readContents(
             ProbedRun run, Pause pause, Map<PageAddress, ProbedPage> probedPages, int pageSize) {
         Map<PageAddress, Integer> readCallNumbers = new HashMap<>();
@@ -120,7 +107,6 @@ final class StepReader {
         readCallNumbers.forEach((address, callNumber) -> {
             Trace.Completion completion = trace.completion(callNumber);
             if (completion != null) {
-                // The read covers one page. Keep its content unless the access has faulted.
                 completion.seen().pages().stream()
                         .filter(access -> access.fault() == Observation.Fault.NONE)
                         .forEach(access -> contents.put(address, access.content()));
@@ -148,7 +134,6 @@ final class StepReader {
         return pages;
     }
 
-    /** Lists a swap slot that the step has leaked as if it were a page, under a made-up address. */
     private void addLeakedSlots(Map<PageAddress, PageReading> pages, Trace trace, Pause pause) {
         // No PTE leads to a leaked slot any more. The plugin still lists that slot directly after the step, but not
         // after the probes. The trace keeps a step's state under the number of its first call.
@@ -171,20 +156,19 @@ final class StepReader {
             this.callsBeforeProbes = callsBeforeProbes;
         }
 
-        /** Appends a probe, and returns its call number, under which the trace will have its result. */
+        /** Returns the probe's call number. */
         int addProbe(Call probe) {
             probes.add(probe);
             return lastProbeNumber();
         }
 
-        /** Runs from wherever the VM is paused, and pauses again after the last probe. */
         Trace runToLastProbe() {
             return vm.runTo(programWithProbes(), lastProbeNumber(), /* profile= */ false);
         }
 
         /**
-         * The calls after the probes never run, but they must stay. The guest starts a program differently if it
-         * contains a race anywhere, so removing a later race would change the run.
+         * The calls after the probes never run, but must stay: the guest starts a program differently if it has a race
+         * anywhere.
          */
         Program programWithProbes() {
             List<Call> calls = new ArrayList<>(program.calls());

@@ -7,7 +7,6 @@ import java.util.Map;
  * The pages of one kernel after each step of a program, as {@link TimelineReader} has read them.
  *
  * @param steps by the number of a step's last call. A step that was not read is missing.
- * @param notes why something was not read
  * @param mayShowSecurityBug whether the pages must not be shown for a released kernel: it panicked or stalled, or a
  *     page held a value that may be another owner's
  */

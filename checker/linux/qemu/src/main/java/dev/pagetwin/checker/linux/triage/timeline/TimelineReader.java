@@ -12,18 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step. A step is one
- * call, or calls that race. Calls are numbered from 1.
- *
- * <p>Looking at pages takes time in the guest and makes PTEs young, which could shift a race or hide the bug. So each
- * step gets a run of its own. To read step 3, this class runs steps 1 to 3 undisturbed, lets a {@link StepReader}
- * inspect the pages, and then discards the run. The {@link ReadingPlan} lists the steps and the pages.
- *
- * <p>Normally a {@link Runner} runs a program, checks it for failures, and records its cost and coverage. This class
- * bypasses all that, and uses the runner's VM directly.
+ * Reads the {@link Timeline} of one kernel. Looking at pages takes time and makes PTEs young, which could shift a race
+ * or hide the bug, so each step gets a run of its own. It uses the runner's VM directly, without the runner's checks,
+ * cost and coverage.
  */
 final class TimelineReader {
-    /** Passed to {@link #read} in place of a call number if every call of the program returns. */
     static final int NO_STALL = 0;
 
     private static final String PLUGIN_FIELDS_UNREAD = "Swap counts, saved tags and exclusive bits were not read";
@@ -31,16 +24,12 @@ final class TimelineReader {
     private final ReadingPlan plan;
     private final Program program;
 
-    /**
-     * The failing run may have started from a VM snapshot that was taken in the middle of the program. This is the
-     * number of calls before that snapshot; 0 if the failing run has started at the first call.
-     */
+    /** 0 unless the failing run has started from a snapshot in the middle of the program. */
     private final int callsBeforeSnapshot;
 
     private final InspectedKernel kernel;
     private final StepReader stepReader;
 
-    /** Sentences for the user on what was not read, and why. */
     private final List<String> notes = new ArrayList<>();
 
     private boolean hasPanickedOrStalled;
@@ -53,12 +42,7 @@ final class TimelineReader {
         this.stepReader = new StepReader(plan, kernel);
     }
 
-    /**
-     * Reads as many steps as it can.
-     *
-     * @param stallingCall the number of a call that is known never to return, or {@link #NO_STALL}. That call is not
-     *     run, since waiting for the stall is slow
-     */
+    /** {@code stallingCall}, which is known never to return, is not run, since waiting for the stall is slow. */
     Timeline read(int stallingCall, Stop stop) {
         Runner runner = kernel.runner();
         try {
@@ -75,7 +59,6 @@ final class TimelineReader {
         return new Timeline(stepReader.pagesByStep(), notes, mayShowSecurityBug);
     }
 
-    /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
         boolean lacksFastSnapshots = vm.whyNoSnapshots() != null;
         if (lacksFastSnapshots) {
@@ -104,10 +87,7 @@ final class TimelineReader {
         }
     }
 
-    /**
-     * The failure may need other programs to run first in the same boot. This runs them once, and takes a snapshot from
-     * which each later run starts.
-     */
+    /** The failure may need other programs to run first in the same boot. */
     private void runEarlierProgramsAndSave(Vm vm) {
         List<Program> earlier = plan.finding().earlier();
         if (!earlier.isEmpty()) {
@@ -116,10 +96,7 @@ final class TimelineReader {
         }
     }
 
-    /**
-     * Takes a snapshot at the call from which the failing run has started, so that later runs start there too. This
-     * matters because a race can end differently in a run that starts from a snapshot.
-     */
+    /** Later runs must start where the failing run did: a race can end differently in a run from a snapshot. */
     private void recreateMidProgramSnapshot(Vm vm) {
         vm.restore();
         if (vm.runTo(program, callsBeforeSnapshot, /* profile= */ false).end() == Trace.End.PAUSED) {
@@ -136,7 +113,6 @@ final class TimelineReader {
         };
     }
 
-    /** Adds a note on the fields that our QEMU plugin could not read from the kernel's memory, and why. */
     private void explainUnreadFields() {
         if (stepReader.pagesByStep().isEmpty()) {
             return;

@@ -12,19 +12,8 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import java.util.Set;
 
-/**
- * Draws one call of a random test program, for the {@link ProgramGenerator}. The {@link RangeGenerator} draws the
- * call's pages, and the {@link ArgumentGenerator} its other arguments. The call is not always usable: the specification
- * may not define its result in the current state.
- *
- * @param memory the specification's state before the call
- * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
- */
+/** Draws one call of a random program. The specification may not define its result in the current state. */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
-    /**
-     * The arguments that {@link #drawCallOn} does not draw. The first three are the range, which the caller gives. The
-     * others, such as the timing of a race, keep their defaults here.
-     */
     private static final Set<Arg> NOT_DRAWN = Set.of(
             Arg.MM,
             Arg.VA,
@@ -42,17 +31,14 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             Arg.RESUME,
             Arg.RESUME_FLUSH);
 
-    /** Draws a call of a type, mostly in the process and on the pages of the previous call. */
     Call near(CallType type, Range previous) {
         Range range = ranges().drawNear(type, previous);
-        // A call that undoes another, such as munlock, covers a whole VMA more often than other calls do.
         boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
         boolean isSystemCallOnRange = !type.isMemoryAccess() && type.takes(Arg.LEN);
         boolean usesWholeVma = isSystemCallOnRange && dice.oneIn(undoesEarlierCall ? 2 : 8);
         return drawCallOn(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
     }
 
-    /** Draws a call of a type on exactly this range. */
     Call drawCallOn(CallType type, Range range) {
         ArgumentGenerator arguments = new ArgumentGenerator(memory, shape, kernel, dice, ranges());
         Call call = defaultCallOn(type, range);
@@ -65,8 +51,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
             call = call.with(Arg.OFF, 0);
         }
-        // Neither device memory nor a file on a disk can have PROT_MTE. has(arg) means "not the default": an mmap with
-        // MAP is not plain anonymous memory, and a setup with FILE uses a disk instead of a memfd.
+        // Neither device memory nor a file on a disk can have PROT_MTE.
         boolean untaggableBacking =
                 call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
         // Also drop PROT_MTE if the kernel does not support the call as it is, since MTE may be the missing feature.
@@ -76,12 +61,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return call;
     }
 
-    /** Returns the pages of the whole VMA that contains the first page of a call. */
     Range wholeVma(Call call) {
         return ranges().wholeVma(call);
     }
 
-    /** Returns a call on a range, with all other arguments at their defaults. */
     static Call defaultCallOn(CallType type, Range range) {
         return AddressSpace.callOnRange(Call.of(type), range);
     }

@@ -9,12 +9,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Draws how often one random program makes each type of call. This is swarm testing: starting from the weights in the
- * {@link CallTable}, most types are left out, and one family of calls is stressed. Arrays of weights are indexed by the
- * ordinal of the {@link CallType}.
+ * Swarm testing: of the weights in the {@link CallTable}, a program leaves out most types and stresses one family.
+ * Arrays of weights are indexed by the ordinal of the {@link CallType}.
  */
 final class CallWeights {
-    /** The weight of a call that a program makes often. */
     static final int COMMON = 30;
 
     /** A call with at least this weight is left out less often. */
@@ -27,7 +25,6 @@ final class CallWeights {
 
     private CallWeights() {}
 
-    /** Draws the weights of a program with these conditions: many calls get 0, and one family is stressed. */
     static int[] draw(Dice dice, Set<Condition> conditions) {
         int keptInEight = dice.of(1, 2, 3, 5);
         int[] weights = new int[ROWS.size()];
@@ -52,7 +49,6 @@ final class CallWeights {
         return weights;
     }
 
-    /** Gives {@code partner} at least the weight of {@code call}, divided by {@code divisor}. */
     private static void addPartner(int[] weights, CallType call, CallType partner, int divisor) {
         weights[partner.ordinal()] = Math.max(weights[partner.ordinal()], weights[call.ordinal()] / divisor);
     }

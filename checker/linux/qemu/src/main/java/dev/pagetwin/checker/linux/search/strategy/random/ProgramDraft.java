@@ -19,28 +19,24 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A random test program that the {@link ProgramGenerator} is still building. The draft applies each call to the
- * specification, and so knows the VMAs at each place. A call is <em>undefined</em> if the specification does not say
- * what it does in that state. {@link #tryAdd} drops such calls, so the generator need not check its calls first.
+ * A random program under construction. {@link #tryAdd} drops a call that the specification does not define at that
+ * place, so the generator need not check its calls first.
  */
 final class ProgramDraft {
-    /** The random choices that hold for the whole program. */
     private final ProgramShape shape;
 
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
 
-    /** The specification's state after the calls so far. */
     private Memory memory;
 
-    /** The pages of the last call that has an address. The next call tends to use the same pages. */
+    /** The pages of the last call that has an address. */
     private Range lastRange = new Range(/* mm= */ 0, /* va= */ 0, /* len= */ 1);
 
-    /** The {@link #accessiblePart} of each range that was {@link #lastRange}. The program's ending reads it back. */
+    /** The pages that the program's ending reads back. */
     private final BitSet touched = new BitSet();
 
-    /** Whether a call since the last mmap, such as a fork, may have made pages shared. */
     private boolean mayHaveSharedPages;
 
     ProgramDraft(Call setup, ProgramShape shape, Capabilities kernel, Dice dice) {
@@ -50,7 +46,6 @@ final class ProgramDraft {
         this.memory = Memory.initial(setup);
     }
 
-    /** Appends the calls of {@code start}, a program that the random calls are to continue. */
     void beginWith(Program start) {
         for (Call call : start.calls()) {
             Memory after = stateAfter(call);
@@ -61,10 +56,7 @@ final class ProgramDraft {
         }
     }
 
-    /**
-     * Appends a call if it is defined and supported, and leaves a process alive. A checked load has one more condition.
-     * Returns whether the call was appended.
-     */
+    /** Returns whether the call was appended. */
     boolean tryAdd(Call call) {
         if (!isSupported(call)) {
             return false;
@@ -74,14 +66,12 @@ final class ProgramDraft {
             return false;
         }
         if (call.type() == CallType.CHECKED_LOAD) {
-            // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
-            // ordinary load, so it is dropped. The exception is an "unchecked" program, which may make calls that the
-            // specification does not model. Its VMAs are only a guess, so the load is kept.
+            // Without PROT_MTE, a checked load is an ordinary one. An unchecked program's VMAs are only a guess, so it
+            // keeps the load.
             if (!memory.isUnchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
-            // Read the memory's tag with LDG first, unless the last call has just done so. If the kernel has lost the
-            // tag, the report then names the wrong tag, which is clearer than a failed tag check.
+            // Read the tag with LDG first: a report that names a wrong tag is clearer than a failed tag check.
             Call ldg = call.withType(CallType.LDG);
             if (calls.isEmpty() || !calls.getLast().equals(ldg)) {
                 calls.add(ldg);
@@ -91,7 +81,6 @@ final class ProgramDraft {
         return true;
     }
 
-    /** Appends a call that is known to be defined, and updates the fields that describe the program so far. */
     private void append(Call call, Memory after) {
         memory = after;
         calls.add(call);
@@ -108,22 +97,19 @@ final class ProgramDraft {
         }
     }
 
-    /** Returns the specification's state after one more call, or null if the call is undefined here. */
+    /** Null if the call is undefined here. */
     private @Nullable Memory stateAfter(Call call) {
         return new Step(call).predictVmas(memory);
     }
 
-    /** Whether the kernel has every feature that a call needs. */
     boolean isSupported(Call call) {
         return kernel.missingFeatureFor(memory.setup(), call) == null;
     }
 
-    /** Returns the first pages of a range, at most as many as one read or write of this program may cover. */
     Range accessiblePart(Range range) {
         return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccessPages()));
     }
 
-    /** Returns the generator of calls for the current state. */
     CallGenerator callGenerator() {
         return new CallGenerator(memory, shape, kernel, dice);
     }

@@ -11,32 +11,18 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 
-/**
- * Adds the calls that end a random program to a {@link ProgramDraft}. They read back the pages that the program has
- * used, which shows whether the kernel has lost data or tags.
- */
+/** Ends a random program by reading back the pages that it has used, which shows lost data or tags. */
 record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
-    /**
-     * Ends the program, and returns it. The ending has up to three parts:
-     *
-     * <ol>
-     *   <li>Sometimes the pages of the last call are swapped out.
-     *   <li>Unless the program is unchecked, each process reads back the pages that the program has used.
-     *   <li>If the program has used mlock or hugetlb, each process checks the kernel's count of such pages.
-     * </ol>
-     */
     Program finish() {
         if (draft.memory().isUnchecked()) {
-            // "Unchecked" means that the specification does not judge what the program reads. So nothing is read back.
+            // The specification does not judge its reads, so nothing is read back.
             draft.forgetTouchedPages();
         } else if (dice.oneIn(shape.hasLargeRange() ? 6 : 2)) {
-            // Swapping is rarer in a program whose address range is large enough for PMD mappings.
             swapOut(draft.lastRange());
         }
         boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
-        // VMLCK compares the count of locked pages with the specification's count. That does not cover unchecked
-        // programs or hugetlb pages. They use MUNMAP_ALL, which unmaps everything and returns how much is still
-        // counted.
+        // The specification counts no locked pages for unchecked programs or hugetlb. MUNMAP_ALL unmaps everything and
+        // returns how much is still counted.
         CallType accountingCheck =
                 draft.memory().isUnchecked() || draft.memory().usesHugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -51,8 +37,8 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
     }
 
     /**
-     * Adds calls that swap a range out. {@code MADV_PAGEOUT} sees only mapped pages, so the pages of a file are mapped
-     * first. {@code MADV_PAGEOUT} also skips shared pages, so a forced reclaim may follow it.
+     * {@code MADV_PAGEOUT} sees only mapped pages and skips shared ones. So a file's pages are mapped first, and a
+     * forced reclaim may follow.
      */
     private void swapOut(Range range) {
         // The process may have exited, and hugetlb pages cannot be swapped.
@@ -68,7 +54,6 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         }
     }
 
-    /** Reads back each stretch of readable pages that the program has used. */
     private void readTouchedPages(int mm) {
         int first = 0;
         while (first < draft.memory().pages()) {
@@ -85,18 +70,14 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         return draft.hasTouched(va) && draft.memory().vma(mm, va).permits(Vma.Flag.READ);
     }
 
-    /**
-     * Reads pages back. If the program uses KVM guests, a guest first loads the MTE tags (LDG), since only a guest sees
-     * the tags of a VMA without {@code PROT_MTE}.
-     */
+    /** Only a KVM guest sees the tags of a VMA without {@code PROT_MTE}. */
     private void readBack(Range range) {
         if (shape.usesGuests()) {
             draft.tryAdd(defaultCallOn(CallType.GUEST_LDG, range));
         }
         draft.tryAdd(defaultCallOn(CallType.READ, range));
         if (draft.memory().setup().has(Arg.TRACKING)) {
-            // This program's userfaultfd also write-protects unpopulated pages. Ask pagemap how many pages are
-            // protected.
+            // This program's userfaultfd also write-protects unpopulated pages.
             draft.tryAdd(defaultCallOn(CallType.UFFD_PROTECTED, range));
         }
     }

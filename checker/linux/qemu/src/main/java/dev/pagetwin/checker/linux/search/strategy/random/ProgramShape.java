@@ -13,19 +13,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The random choices that hold for the whole of one random test program, such as how many of its mappings have MTE
- * tags. If each call drew these anew, all programs would have much the same mix. Drawing them once makes the programs
- * differ. In {@code dice.of}, a value that is listed twice is twice as likely.
+ * The random choices that hold for a whole program. If each call drew them anew, all programs would be much alike.
  *
- * @param hasLargeRange whether the range of addresses that the program uses is large enough for PMD mappings
- * @param wide whether a mapping that reaches the end of that range goes on for another 4 GiB, and so owns whole page
- *     tables
- * @param mapsFile whether the program maps a file. Each program has one file that it can use.
- * @param mapWeights how often an mmap is anonymous, maps the file shared or private, or has {@code MAP_DROPPABLE}
- * @param usesGuests whether KVM guests access the pages
- * @param taggedInFour out of four mappings, how many have {@code PROT_MTE}
- * @param storesFewValues whether the program stores few different values, so that KSM can merge its pages
- * @param wholeFoliosInEight out of eight calls, how many cover as many pages as a large folio has
+ * @param hasLargeRange whether the program's addresses have room for PMD mappings
+ * @param wide whether a mapping at the end of the range goes on for 4 GiB, and so owns whole page tables
+ * @param storesFewValues so that KSM can merge pages
  */
 record ProgramShape(
         boolean hasLargeRange,
@@ -36,21 +28,17 @@ record ProgramShape(
         int taggedInFour,
         boolean storesFewValues,
         int wholeFoliosInEight) {
-    /** The most pages that one randomly drawn read or write covers. */
     static final int MAX_ACCESS = 32;
 
-    /** Replaces {@link #MAX_ACCESS} in a program with a large range, where longer accesses would only cost time. */
+    /** In a large range, longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
-    /** An address range with more pages than this counts as large. */
+    /** In pages. */
     private static final int MAX_SMALL_RANGE = 256;
 
-    /**
-     * How strongly a program favours file mappings. Anonymous mappings have the weight 12; see {@link #drawMapWeights}.
-     */
+    /** Weights of file mappings. Anonymous mappings have 12. */
     private static final int NO_FILES = 0, FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
 
-    /** The weight of each value of {@link Arg#MAP}. */
     record MapWeights(int anonymous, int sharedFile, int privateFile, int droppable) {
         private static final MapWeights MOSTLY_PRIVATE_FILE = new MapWeights(1, 1, 12, 0);
 
@@ -59,12 +47,8 @@ record ProgramShape(
         }
     }
 
-    /**
-     * Draws the shape of a program that begins with the calls of {@code start}. The features that {@code start} uses
-     * become likely.
-     */
+    /** The features that {@code start} uses become likely. */
     static ProgramShape draw(Program start, Dice dice) {
-        // The setup holds the program's settings. setup.has(arg) means that a setting is not at its default.
         Call setup = start.setup();
         boolean hasLargeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
         boolean wide = drawWide(start, dice);
@@ -84,7 +68,6 @@ record ProgramShape(
         int wholeFoliosInEight = 0;
         boolean usesLargeFolios = setup.has(Arg.ORDER);
         if (usesLargeFolios) {
-            // With a large range, calls cover a whole folio more often.
             wholeFoliosInEight = hasLargeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
         return new ProgramShape(
@@ -132,17 +115,11 @@ record ProgramShape(
         return new MapWeights(anonymous, sharedFile, privateFile, droppable);
     }
 
-    /** The most pages that one access of this program uses. */
     int maxAccessPages() {
         return hasLargeRange ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
     }
 
-    /**
-     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types get a high weight, with
-     * two exceptions: slow calls, and calls by a KVM guest in a program that has no guest.
-     */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
-        // A call's weight can depend on properties of the program, such as whether it uses hugetlb.
         Set<Condition> conditions = Condition.ofSetup(setup, kernel.pmdOrder());
         if (mapsFile) {
             conditions.add(Condition.FILES);

@@ -19,22 +19,14 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Generates and runs a few random test programs, one from each given state of memory. It checks them for kernel memory
- * leaks, and runs those that may show a regression on the <em>base</em>, the kernel without the patch. {@link
- * RandomPrograms} creates these jobs.
- *
- * @param from the states in which the programs begin
- * @param favoured the types of call that the programs make more often
- * @param cpus the number of CPUs of the guest, 1 or 2. With two, the guest also poisons free pages, and charges kernel
- *     memory to the cgroup.
+ * Runs one random program from each state, checks them for leaks, and runs possible regressions on the base. With two
+ * CPUs, the guest also poisons free pages, and charges kernel memory to the cgroup.
  */
 record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
-    /** The state in which a program begins, and the number of calls that build it. */
     private record Start(State state, int callCount) {}
 
     @Override
@@ -47,8 +39,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
             AddressSpace space = AddressSpace.of(kernel, state);
             if (space != null) {
                 Program start = space.program();
-                // With SLOW_IO, I/O advances only while the program waits. On two CPUs it is switched off, so that I/O
-                // runs concurrently with the program. The search's tests of single calls never cover that case.
+                // Without SLOW_IO, I/O runs concurrently with the program, which the tests of single calls never cover.
                 Call setup = cpus == 1
                         ? start.setup()
                         : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
@@ -69,16 +60,11 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         }
     }
 
-    /**
-     * Adds each random call to the job's result, with the code that it ran. If there is a patch, only the code in
-     * changed functions is recorded.
-     */
     private void recordCodeOfCalls(Worker worker, Start start, Outcome outcome) {
         State state = start.state;
         int lastCheckedCall = outcome.judgedCalls();
         // Calls are numbered from 1.
         for (int call = start.callCount + 1; call <= lastCheckedCall; call++) {
-            // A state is a list of calls, each wrapped in a Move. GIVEN means that the call keeps its own page numbers.
             Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
             state = state.then(onExactPages);
             Code code = outcome.trace().coverageOfCalls(call, call);
@@ -91,19 +77,13 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         }
     }
 
-    /**
-     * Looks for a regression: something that works only on the base. Only the {@link Compatibility#comparableCalls} are
-     * compared. The run on the base, and any repeated run on the tested kernel, use one CPU.
-     */
     private static void compareWithBase(Worker worker, Outcome outcome) {
         MeteredKernel base = worker.base();
-        // Undo the settings for two CPUs. KMEM is the charging of kernel memory.
         Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
         Program program = new Program(setup, outcome.program().calls());
         if (base != null && Regression.needsRunOnBase(outcome, /* first= */ 1)) {
             Outcome unpatched = base.forgetPrefixAndGetRunner().run(program);
-            // Other programs ran before this one in the same boot, and may have affected its outcome. So an apparent
-            // regression is confirmed by running the program again alone.
+            // Earlier programs of the same boot may have affected the outcome, so confirm it alone.
             boolean seemsToRegress = Regression.findBetween(unpatched, outcome) != null;
             Outcome patched =
                     seemsToRegress ? worker.tested().forgetPrefixAndGetRunner().run(program) : outcome;

@@ -9,31 +9,21 @@ import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 
 /**
- * Draws the pages that a random call acts on, for the {@link CallGenerator}. Addresses ({@code va}) are page numbers
- * within the <em>test range</em>, which is the {@code memory.pages()} addresses that the program may use. The odds in
- * the draws are tuned constants; a value that is listed twice in {@code dice.of} is twice as likely.
- *
- * @param memory the specification's state before the call
- * @param shape the random choices that hold for the whole program
+ * Draws the pages of a random call, within the <em>test range</em>: the {@code memory.pages()} page numbers that the
+ * program may use. The odds are tuned constants.
  */
 record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
-    /**
-     * Pages are drawn uniformly from a test range of at most this size. In a larger range, uniform draws would rarely
-     * give two calls the same page.
-     */
+    /** In a larger range, uniform draws would rarely give two calls the same page. */
     private static final int MAX_UNIFORM_PAGES = 128;
 
-    /** The most attempts to draw a destination that does not overlap the source. */
     private static final int DESTINATION_ATTEMPTS = 6;
 
-    /** Draws the range of a call, mostly in the process and on the pages of the previous call. */
     Range drawNear(CallType type, Range previous) {
         int mm = drawProcess(previous);
         int len = drawLength(type);
         return new Range(mm, fitIntoTestRange(drawFirstPage(previous, len), len), len);
     }
 
-    /** Draws a live process, usually the process of {@code previous}. */
     private int drawProcess(Range previous) {
         int mm = dice.oneIn(8) ? dice.below(Memory.PROCESSES) : previous.mm();
         while (!memory.isAlive(mm)) {
@@ -42,7 +32,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return mm;
     }
 
-    /** Draws a number of pages: one, a few, a large part of the test range, or a whole folio. */
     private int drawLength(CallType type) {
         if (!type.takes(Arg.LEN)) {
             return 1;
@@ -50,7 +39,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         int fewPages = 1 + dice.below(4);
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
-        // The shape says how many of 8 calls cover a whole folio. A load or store does so a third as often.
         int rarity = type.isMemoryAccess() ? 3 : 1;
         if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), 8 * rarity)) {
             int folioOrder = memory.setup().get(Arg.ORDER);
@@ -63,7 +51,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return Math.min(len, memory.pages());
     }
 
-    /** Draws the first page of a call on {@code len} pages, mostly within {@code previous}. */
     private int drawFirstPage(Range previous, int len) {
         boolean staysNearPrevious = dice.timesOutOf(6, 8);
         if (!staysNearPrevious) {
@@ -75,7 +62,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return previous.va() + dice.below(Math.min(previous.len(), shape.maxAccessPages()));
     }
 
-    /** Draws any page of a small test range. In a large range, draws one near the start, the middle or the end. */
     private int drawAnyPage() {
         int pages = memory.pages();
         if (pages <= MAX_UNIFORM_PAGES) {
@@ -87,10 +73,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return Math.floorMod(startOrMiddle + distance, pages);
     }
 
-    /**
-     * Returns a first page at or below {@code va} from which {@code len} pages fit into the test range. If {@code len}
-     * is a power of two, the page is usually aligned to it.
-     */
     private int fitIntoTestRange(int va, int len) {
         boolean align = Integer.bitCount(len) == 1 && !dice.oneIn(6);
         int first = align ? va - va % len : va;
@@ -98,7 +80,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return Math.min(first, lastPossible);
     }
 
-    /** Draws where to move a range: often right beside it, where VMAs merge. */
+    /** Often right beside the source, where VMAs merge. */
     int drawDestination(CallType type, Range source) {
         int to = source.va();
         boolean inPlace = type == CallType.MREMAP && dice.oneIn(8);
@@ -116,10 +98,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return to;
     }
 
-    /**
-     * Draws the file offset of an mmap on {@code range}, in pages. {@code vma} is what is mapped there now. If that is
-     * a file, its offset is usually kept. Otherwise the offset is usually the range's own page number.
-     */
+    /** In pages. */
     int drawFileOffset(Vma vma, Range range) {
         if (dice.oneIn(6)) {
             return fitIntoTestRange(drawAnyPage(), range.len());
@@ -128,7 +107,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return Math.min(offset, memory.pages() - range.len());
     }
 
-    /** Returns the pages of the whole VMA that contains the first page of a call. */
     Range wholeVma(Call call) {
         int first = call.va();
         int end = first + 1;
@@ -141,10 +119,6 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         return new Range(call.mm(), first, end - first);
     }
 
-    /**
-     * Whether a page is in the same VMA as the page below it: the attributes are equal, and any file offsets are
-     * consecutive.
-     */
     private boolean continuesVma(int mm, int va) {
         if (va <= 0 || va >= memory.pages()) {
             return false;

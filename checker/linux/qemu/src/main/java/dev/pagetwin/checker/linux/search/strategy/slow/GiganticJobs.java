@@ -10,15 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Creates the tests of gigantic pages for {@link SlowPaths}. The search has already tested single calls on smaller
- * hugetlb pages; each such test is a {@link Transition}. This class repeats those tests with a gigantic page.
- */
+/** Repeats transitions on smaller hugetlb pages with a gigantic page. */
 final class GiganticJobs {
     private static final int PROGRAMS_PER_JOB = 8;
 
     private final LargeGuestPrograms largeGuestPrograms;
-    /** The transitions that are yet to be repeated. */
     private final CorpusQueue hugetlbTransitions;
 
     GiganticJobs(Corpus corpus) {
@@ -27,7 +23,6 @@ final class GiganticJobs {
                 corpus, transition -> transition.program().uses(Arg.HUGETLB) && transition.hasNoInjectedFailure());
     }
 
-    /** Returns a job that repeats the next transitions, or null if none is waiting. */
     @Nullable
     SlowJob poll() {
         List<Program> programs = new ArrayList<>();

@@ -13,18 +13,13 @@ import java.util.List;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Turns states of the search into programs for a guest with more memory, in which a program can hibernate or map a
- * gigantic page.
- */
+/** Builds programs for a guest with enough memory to hibernate or map a gigantic page. Null stands for impossible. */
 record LargeGuestPrograms(Capabilities kernel, ValidStartStates validStartStates) {
-    /** Returns a program that builds a state, makes a hibernate call and reads the pages back. Null if impossible. */
     @Nullable
     Program withHibernation(StartState state, Call hibernate) {
         return programInLargerGuest(new State(state), setup -> setup.with(Arg.RAM, "large"), List.of(hibernate));
     }
 
-    /** Returns the program of a state, with its folio replaced by one gigantic page. Null if that is impossible. */
     @Nullable
     Program withGiganticPage(State state) {
         StartState singlePage =
@@ -39,19 +34,13 @@ record LargeGuestPrograms(Capabilities kernel, ValidStartStates validStartStates
                 /* furtherCalls= */ List.of());
     }
 
-    /**
-     * Returns a program for a larger guest. It builds a state, makes the calls in {@code furtherCalls}, and reads the
-     * pages back. Returns null if one of these calls is impossible.
-     *
-     * @param resize changes the program's setup call so that it asks for a larger guest
-     */
+    /** Null if one of {@code furtherCalls} is impossible. */
     private @Nullable Program programInLargerGuest(State state, Function<Call, Call> resize, List<Call> furtherCalls) {
         AddressSpace small = AddressSpace.of(kernel, state);
         if (small == null) {
             return null;
         }
         Call largerSetup = resize.apply(small.program().setup());
-        // An AddressSpace models the effect of calls. Model the same calls again, after the new setup call.
         AddressSpace large = small.rebuiltWith(
                 largerSetup, small.programFollowedBy(furtherCalls).calls());
         return large == null ? null : large.programFollowedBy(large.readBackCalls());

@@ -14,12 +14,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 
-/**
- * Runs test programs that are slow and need a guest with more RAM. {@link SlowPaths} creates these jobs.
- *
- * @param path the kernel feature that the programs test: hibernation or gigantic pages
- * @param checksLeaks whether each program is also checked for kernel memory leaks
- */
+/** Runs slow programs that need a guest with more RAM. */
 record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) implements Job {
     static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
@@ -34,14 +29,11 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
         }
     }
 
-    /**
-     * Checks a run for a regression against the unpatched kernel, and counts it. The report lists hibernation as a
-     * {@link Promise}, a guarantee to user space, so each resume counts as a test of that promise.
-     */
+    /** The report lists hibernation as a {@link Promise}, so each resume counts as a test of it. */
     private void compareAndCount(Worker worker, Outcome outcome) {
         worker.checkForRegression(outcome);
         if (outcome.whyAbandoned() != null) {
-            // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
+            // It ended early for a reason that is no bug, such as a lack of memory.
             return;
         }
         boolean hibernates = outcome.program().calls().contains(HIBERNATE);
@@ -56,7 +48,6 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
         }
     }
 
-    /** Whether a program's hibernate call has returned 0, and nothing has failed. */
     private static boolean hasResumed(Outcome outcome) {
         // Calls are numbered from 1.
         int callNumber = outcome.program().calls().indexOf(HIBERNATE) + 1;

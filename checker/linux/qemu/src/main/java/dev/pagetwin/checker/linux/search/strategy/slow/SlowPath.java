@@ -5,9 +5,7 @@ import java.util.regex.Pattern;
 
 /** A part of the kernel that is costly to test, with the feature that it needs and a pattern for its source files. */
 enum SlowPath {
-    /** Matches files such as {@code kernel/power/snapshot.c} and {@code arch/arm64/kernel/mte.c}. */
     HIBERNATION(Feature.HIBERNATION, "^kernel/power/|^arch/arm64/.*(hibernate|suspend|sleep|trans_pgd|/mte\\.)"),
-    /** Matches files such as {@code mm/hugetlb.c}. */
     GIGANTIC(Feature.GIGANTIC, "hugetlb");
 
     final Feature feature;

@@ -1,11 +1,9 @@
 package dev.pagetwin.checker.linux.series.coverage.binary;
 
 /**
- * Decodes the few arm64 instructions that branch or compute an address. A {@code word} is one 32-bit instruction, and
- * {@code pc} is its address. The masks and bit positions are those of the Arm Architecture Reference Manual.
+ * Decodes the few arm64 instructions that branch or compute an address, as in the Arm Architecture Reference Manual.
  */
 public final class A64 {
-    /** The size of every arm64 instruction. */
     public static final int INSTRUCTION_BYTES = 4;
     /** ADRP counts in pages of 4 KiB. */
     private static final int ADRP_SHIFT = 12;
@@ -37,22 +35,19 @@ public final class A64 {
         return (word & 0xffc00000) == 0x91000000;
     }
 
-    /** The distance from a B or BL to its target, in instructions; negative for a backward branch. */
+    /** In instructions; negative for a backward branch. */
     static int branchDistance(int word) {
         return signedField(word, /* lowestBit= */ 0, /* width= */ 26);
     }
 
-    /** The address that an ADR computes. Its immediate counts bytes from {@code pc}. */
     static long adrTarget(int word, long pc) {
         return pc + adrImmediate(word);
     }
 
-    /** The address that an ADRP computes. Its immediate counts pages from the page that contains {@code pc}. */
     static long adrpTarget(int word, long pc) {
         return ((pc >> ADRP_SHIFT) + adrImmediate(word)) << ADRP_SHIFT;
     }
 
-    /** The constant that an ADD of an immediate adds. */
     static int addImmediate(int word) {
         return field(word, /* lowestBit= */ 10, /* width= */ 12);
     }
@@ -69,7 +64,6 @@ public final class A64 {
     }
 
     private static int signedField(int word, int lowestBit, int width) {
-        // Shift the field to the top of the int, and then down to bit 0. The second shift extends the sign.
         int fieldAtTop = word << (Integer.SIZE - lowestBit - width);
         return fieldAtTop >> (Integer.SIZE - width);
     }

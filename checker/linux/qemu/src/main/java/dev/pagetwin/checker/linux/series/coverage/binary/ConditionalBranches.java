@@ -12,21 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Finds the conditional branch instructions of a built kernel, and their source lines. They tell which branches belong
- * to the conditions that a patch series changes, so that the guest can record which way those go.
- *
- * <p>The branches are decoded from the Image, the kernel's bootable binary. An <em>instruction number</em> is an
- * instruction's address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
- */
+/** Decodes the conditional branches of a kernel's Image, and finds their source lines. */
 public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line addr2Line) {
-    /**
-     * Finds all conditional branches in the functions that contain one of these instructions.
-     *
-     * @param instructions a set of instruction numbers
-     * @return a map from each branch's instruction number to its source lines. The first is the branch's own line. If
-     *     the branch is in inlined code, the lines of the inlined calls follow, innermost first
-     */
+    /** Maps each branch's instruction number to its own line, followed by the inlined calls, innermost first. */
     public Map<Integer, List<SourceLine>> inFunctionsContaining(BitSet instructions) {
         ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
         long imageStart = symbols.imageStart();
@@ -55,7 +43,6 @@ public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line 
         return !instructions.get(first, end).isEmpty();
     }
 
-    /** Decodes a function from the Image, and returns the addresses of its conditional branches. */
     private static List<Long> conditionalBranches(FunctionRange function, ByteBuffer image, long imageStart) {
         List<Long> branches = new ArrayList<>();
         long lastAddress = function.end() - A64.INSTRUCTION_BYTES;

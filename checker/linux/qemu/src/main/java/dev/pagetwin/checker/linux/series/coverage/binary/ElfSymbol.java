@@ -3,13 +3,8 @@ package dev.pagetwin.checker.linux.series.coverage.binary;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A symbol of vmlinux.
- *
- * @param isCode whether it is in a text section, or weak
- */
+/** A symbol of vmlinux. It {@code isCode} if it is in a text section, or weak. */
 record ElfSymbol(long address, boolean isCode, String name) {
-    /** The name of the symbol at the start of the Image. */
     static final String IMAGE_START = "_text";
 
     /** Parses the output of {@code nm --defined-only}, whose lines are like {@code ffff800080000000 T _text}. */
@@ -26,7 +21,7 @@ record ElfSymbol(long address, boolean isCode, String name) {
         return symbols;
     }
 
-    /** Whether the upper 16 bits are all ones. An absolute symbol, whose value is only a number, fails this test. */
+    /** False for an absolute symbol, whose value is only a number. */
     boolean hasKernelAddress() {
         return address >> 48 == -1;
     }

@@ -14,20 +14,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The call graph of a built kernel. The coverage report uses it to recognise unreachable code. For each function, the
- * graph has the direct callers, the system calls that it implements, and whether its address is taken.
- *
- * <p>The graph is decoded from the Image (the kernel's bootable binary) and its symbols. So it also has the calls that
- * macros hide in the source. An address counts as taken if the Image stores it as a pointer outside the table of system
- * calls, or if another function computes it.
+ * The call graph of a built kernel. It is decoded from the Image, so it also has the calls that macros hide. An address
+ * is taken if the Image stores it outside the table of system calls, or if another function computes it.
  */
 public final class KernelCallGraph {
     private static final long R_AARCH64_RELATIVE = 1027;
 
-    /**
-     * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins. An
-     * instruction's number is its address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
-     */
+    /** A function, from the instruction number {@code first} up to {@code end}, where the next symbol begins. */
     public static final class Node {
         /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
         public final String name;
@@ -36,10 +29,8 @@ public final class KernelCallGraph {
         public final int end;
         public final Set<Node> callers = new LinkedHashSet<>();
 
-        /** The function's numbers in the table of system calls. */
         public final Set<Integer> systemCalls = new HashSet<>();
 
-        /** Whether the function may be called through a pointer. */
         public boolean addressTaken;
 
         private Node(String symbol, long startAddress, long endAddress) {
@@ -49,16 +40,15 @@ public final class KernelCallGraph {
         }
     }
 
-    /** The functions by their start addresses. */
     private final NavigableMap<Long, Node> functions = new TreeMap<>();
 
-    /** The address of the start of the Image; 0 if no symbol marks it. */
+    /** 0 if no symbol marks the start of the Image. */
     private long imageStart;
 
     private KernelCallGraph() {}
 
     /**
-     * Decodes a kernel. The result has no functions if no symbol marks the start of the Image.
+     * The result has no functions if no symbol marks the start of the Image.
      *
      * @throws dev.pagetwin.checker.common.host.SetupException if {@code nm} cannot list the symbols
      */
@@ -93,10 +83,8 @@ public final class KernelCallGraph {
         return graph;
     }
 
-    /** Makes a node for each code symbol in the Image, and then finds the references to them. */
     private void addFunctionsAndReferences(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         symbols.forEach((start, symbol) -> {
-            // A function ends at the next symbol, or at the end of the Image.
             Long next = symbols.higherKey(start);
             long end = Math.min(imageStart + image.limit(), next == null ? Long.MAX_VALUE : next);
             if (symbol.isCode() && imageStart <= start && start < end) {
@@ -107,7 +95,6 @@ public final class KernelCallGraph {
         findPointers(symbols, image);
     }
 
-    /** Notes each function whose address is stored in the Image: in the table of system calls, or elsewhere. */
     private void findPointers(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         for (int offset = 0; offset + Long.BYTES <= image.limit(); offset += Long.BYTES) {
             Node target = functions.get(image.getLong(offset));
@@ -127,8 +114,8 @@ public final class KernelCallGraph {
     }
 
     /**
-     * The address of the pointer whose value is at an offset of the Image. A relocatable Image has that value only as
-     * the addend of an {@code Elf64_Rela}, which follows the pointer's address and the type of the relocation.
+     * A relocatable Image has a pointer's value only as the addend of an {@code Elf64_Rela}, after the pointer's
+     * address and the type of the relocation.
      */
     private long addressOfPointer(ByteBuffer image, int offset) {
         if (offset >= 2 * Long.BYTES && image.getLong(offset - Long.BYTES) == R_AARCH64_RELATIVE) {
@@ -140,7 +127,6 @@ public final class KernelCallGraph {
         return imageStart + offset;
     }
 
-    /** Notes what a function calls, and which addresses it computes. */
     private void findCallsAndAddresses(Node function, long start, ByteBuffer image) {
         // Code computes an address in two instructions: ADRP gives its page, and ADD adds its offset in that page.
         Set<Long> pages = new HashSet<>();
@@ -167,7 +153,6 @@ public final class KernelCallGraph {
         pages.forEach(page -> offsets.forEach(offset -> noteAddressTaken(page + offset, function)));
     }
 
-    /** Notes that {@code user} computes an address. This counts only if another function starts at that address. */
     private void noteAddressTaken(long address, Node user) {
         Node function = functions.get(address);
         if (function != null && function != user) {
@@ -175,7 +160,6 @@ public final class KernelCallGraph {
         }
     }
 
-    /** Returns the function that contains the instruction with this number, if there is one. */
     public Optional<Node> at(int instruction) {
         Map.Entry<Long, Node> atOrBefore = functions.floorEntry(addressOf(instruction));
         if (atOrBefore == null) {

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 /** The functions of a built kernel, with their addresses as nm lists them. nm runs on the first query. */
 public final class KernelSymbols {
     /**
-     * The addresses of a function. The {@code size} is the distance in bytes to the next code symbol. The kernel prints
-     * the same size in a stack trace, such as the 0x80 in {@code try_to_unmap+0x1c/0x80}.
+     * {@code size} is the distance in bytes to the next code symbol, like the 0x80 in a trace's
+     * {@code try_to_unmap+0x1c/0x80}.
      */
     public record FunctionRange(long address, long size) {
         public long end() {
@@ -24,7 +24,6 @@ public final class KernelSymbols {
     private final Build build;
     private final Toolchain tools;
 
-    /** The cache of {@link #symbols()}; empty until its first call. */
     private final Map<String, List<FunctionRange>> symbolsByName = new HashMap<>();
 
     public KernelSymbols(Build build, Toolchain tools) {
@@ -32,33 +31,28 @@ public final class KernelSymbols {
         this.tools = tools;
     }
 
-    /** Returns the functions with a name. Several static functions may have the same name. */
+    /** Several static functions may have the same name. */
     public List<FunctionRange> named(String name) {
         return symbols().getOrDefault(name, List.of());
     }
 
-    /** Returns all functions of the kernel. */
     public List<FunctionRange> functions() {
         return symbols().values().stream().flatMap(List::stream).toList();
     }
 
-    /**
-     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instructionNumber},
-     * which divides an address by 4 and drops its high bits.
-     */
+    /** The inverse of {@link Trace#instructionNumber}. */
     public long addressOf(int instruction) {
         long imageStart = imageStart();
         int instructionsFromStart = instruction - Trace.instructionNumber(imageStart);
         return imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
     }
 
-    /** Returns the address at which the kernel's binary, the Image, starts; 0 if vmlinux has no symbol for it. */
+    /** 0 if vmlinux has no symbol for it. */
     public long imageStart() {
         List<FunctionRange> start = symbols().get(ElfSymbol.IMAGE_START);
         return start == null ? 0 : start.get(0).address;
     }
 
-    /** Returns the functions by name, and reads them on the first call. */
     private Map<String, List<FunctionRange>> symbols() {
         if (!symbolsByName.isEmpty()) {
             return symbolsByName;
@@ -71,7 +65,6 @@ public final class KernelSymbols {
                 .outputOrThrow("nm: ");
         List<ElfSymbol> code =
                 ElfSymbol.parse(listing).stream().filter(ElfSymbol::isCode).toList();
-        // Each symbol reaches to the next higher start address.
         TreeSet<Long> starts = new TreeSet<>();
         code.forEach(symbol -> starts.add(symbol.address()));
         for (ElfSymbol symbol : code) {

@@ -21,8 +21,7 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses a kernel's line table from the output of {@code readelf --debug-dump=decodedline}, for {@link LineTable}. The
- * output looks like this:
+ * Parses the output of {@code readelf --debug-dump=decodedline}:
  *
  * <pre>
  * CU: mm/rmap.c:                               a compilation unit starts
@@ -32,44 +31,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * mm.h         -   0xffff800080201040          the end of a sequence: a run of rows for contiguous code
  * </pre>
  *
- * <p>A row maps a line number to an address. A row has only the base name of its file, so the full path is taken from
- * the last heading. But readelf prints no heading at the start of a sequence, as in the row for rmap.c above. {@link
- * RowsWithoutHeading} collects such rows, and guesses their path.
- *
- * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#packRow} packs the line number and the
- * address.
+ * <p>A row has only its file's base name, and readelf prints no heading at the start of a sequence.
+ * {@link RowsWithoutHeading} guesses the path of those rows.
  */
 final class LineDump {
     private static final Duration TIME_LIMIT = Duration.ofMinutes(10);
     private static final String UNIT_HEADING = "CU: ";
-    /** The start of the address column, in a row whose code is in the kernel. */
     private static final String KERNEL_ADDRESS = " 0xffff";
 
-    /** Stands for the line number in the row that ends a sequence. */
     private static final String END_OF_SEQUENCE = "-  ";
 
-    /** The last column of a row at which a statement starts. */
     private static final String STATEMENT_MARK = "x";
 
     private final Build build;
-    /**
-     * Whether to add the rows that clang omits. If line 10 calls a function that is inlined, gcc writes a row for line
-     * 10. clang writes rows only for the lines of that function.
-     */
+    /** gcc writes a row for the line that calls an inlined function. clang does not. */
     private final boolean needsInlinedCalls;
 
-    /** The result: the rows of each file, by path. */
     private final Map<String, List<Long>> rowsByPath = new HashMap<>();
-    /** A cache from the text of a heading to its path. */
     private final Map<String, String> pathByHeading = new HashMap<>();
 
-    /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
     private final SortedSet<Long> statementAddresses = new TreeSet<>();
 
-    /** The current compilation unit's rows whose path is not known yet. */
     private RowsWithoutHeading withoutHeading = new RowsWithoutHeading("");
 
-    /** The rows of the file in the last heading; null if the current sequence has had no heading yet. */
+    /** Null if the current sequence has had no heading yet. */
     private @Nullable List<Long> rowsUnderHeading;
 
     private LineDump(Build build, boolean needsInlinedCalls) {
@@ -111,7 +96,6 @@ final class LineDump {
         new Subprocess(command).run(build.directory(), TIME_LIMIT).outputOrThrow(tools.prefix() + "readelf: ");
     }
 
-    /** Parses one line of the output. */
     private void parseLine(String line) {
         if (line.startsWith(UNIT_HEADING)) {
             endCompilationUnit();
@@ -126,10 +110,7 @@ final class LineDump {
         }
     }
 
-    /**
-     * Parses a row. The row is kept only if it starts a statement and has a kernel address. Code that the linker has
-     * discarded has no kernel address.
-     */
+    /** Code that the linker has discarded has no kernel address. */
     private void parseRow(String line) {
         // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
         if (line.endsWith(STATEMENT_MARK)) {
@@ -165,15 +146,11 @@ final class LineDump {
         }
     }
 
-    /**
-     * Guesses the path of the unit's rows that had no heading, and adds them. If there is no guess, they are dropped.
-     */
     private void endCompilationUnit() {
         withoutHeading.guessPath(build).ifPresent(path -> rowsOf(path).addAll(withoutHeading.rows()));
         rowsUnderHeading = null;
     }
 
-    /** Adds the rows that clang omits. With gcc, {@link #statementAddresses} is empty, and nothing is added. */
     private void addRowsOfInlinedCalls(Toolchain tools) {
         new Addr2Line(build, tools).inlinedCalls(statementAddresses).forEach(this::addRows);
     }
@@ -182,7 +159,7 @@ final class LineDump {
         addresses.forEach(address -> rowsOf(line.path()).add(LineTable.packRow(line.number(), address)));
     }
 
-    /** Drops the files without rows, and the files outside the tree, whose paths are still absolute. */
+    /** The paths of files outside the tree are still absolute. */
     private Map<String, List<Long>> rowsOfFilesInTree() {
         rowsByPath
                 .entrySet()
@@ -198,7 +175,6 @@ final class LineDump {
         return rowsByPath.computeIfAbsent(path, _ -> new ArrayList<>());
     }
 
-    /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */
     private String pathInHeading(String heading) {
         // The output was read as ISO-8859-1, so encoding it again gives back the original bytes.
         byte[] pathBytes = heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1);

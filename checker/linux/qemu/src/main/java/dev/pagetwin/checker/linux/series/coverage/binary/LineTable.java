@@ -25,29 +25,21 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Maps each source line of a built kernel to the instructions at which its statements start. An instruction is given
- * by its number: its address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
- *
- * <p>A <em>row</em> of the table pairs one line number with one instruction. {@link LineDump} reads the rows from the
- * debug information. That is slow, so the table is cached in a binary file. The cache starts with the number of source
- * files. For each source file it then has the path, the number of rows, and the sorted rows.
+ * Maps each source line of a built kernel to the instructions ({@link Trace#instructionNumber}) at which its statements
+ * start. Reading that is slow, so it is cached in a binary file: the number of source files, and for each its path, its
+ * number of rows, and the sorted rows.
  */
 public final class LineTable {
-    /** The name of the cache in the build's directory. Give it a new number if the format changes. */
+    /** Give it a new number if the format changes. */
     private static final String CACHE_FILE = "lines-1";
 
-    /** The sorted rows of each file, by path. See {@link #packRow} for their encoding. */
     private final Map<String, long[]> files;
 
     private LineTable(Map<String, long[]> files) {
         this.files = files;
     }
 
-    /**
-     * The table of the whole kernel. It is decoded once, and cached in the build's directory.
-     *
-     * @throws SetupException if readelf fails, or the cache cannot be used
-     */
+    /** @throws SetupException if readelf fails, or the cache cannot be used */
     public static LineTable of(Build build, Toolchain tools) {
         Path cache = build.directory().resolve(CACHE_FILE);
         try {
@@ -95,19 +87,16 @@ public final class LineTable {
         return new LineTable(files);
     }
 
-    /**
-     * Packs a row into a long: the line in the upper half, and the instruction in the lower. Rows thus sort by line.
-     */
+    /** The line is in the upper half, so that rows sort by line. */
     static long packRow(int line, long address) {
         return (long) line << Integer.SIZE | Trace.instructionNumber(address);
     }
 
-    /** The files that have code, sorted. */
     public Set<String> paths() {
         return new TreeSet<String>(files.keySet());
     }
 
-    /** The source files that have an instruction whose number is at least {@code first} and less than {@code end}. */
+    /** The files with an instruction from {@code first} up to, but not including, {@code end}. */
     public Set<String> paths(int first, int end) {
         Set<String> paths = paths();
         paths.removeIf(path ->
@@ -115,7 +104,6 @@ public final class LineTable {
         return paths;
     }
 
-    /** The numbers of the lines that have code. */
     public BitSet linesWithCode(String path) {
         BitSet lines = new BitSet();
         Arrays.stream(rows(path)).forEach(row -> lines.set(line(row)));
@@ -132,7 +120,6 @@ public final class LineTable {
         return instructions;
     }
 
-    /** Returns the index of the first row that has this line or a later one. */
     private static int indexOfFirstRowFrom(long[] rows, int line) {
         long justBeforeLine = packRow(line, /* address= */ 0) - 1;
         // No row equals that key, so binarySearch() returns -index - 1 for the index of the next greater row.

@@ -7,19 +7,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * The rows of one compilation unit for which readelf's dump of the line table gives no path; see {@link LineDump}. Such
- * a row has only the base name of its file, such as {@code rmap.c}. When the unit ends, the path is guessed from that
- * name.
- */
+/** The rows of one compilation unit for which readelf gives only a base name, from which their path is guessed. */
 final class RowsWithoutHeading {
-    /** The path of the file that was compiled, such as {@code mm/rmap.c}. */
     private final String unitPath;
 
-    /** The paths that readelf has printed for the unit's other rows. */
     private final Set<String> headings = new HashSet<>();
 
-    /** The rows, as {@link LineTable#packRow} packs them. */
     private final List<Long> rows = new ArrayList<>();
 
     /** The base name in the latest row. All the rows are taken to be from that file. */
@@ -42,12 +35,6 @@ final class RowsWithoutHeading {
         return rows;
     }
 
-    /**
-     * Guesses the path of the rows' file. Three sets are searched in turn for the base name: the unit's own file, the
-     * files in its headings, and all sources of the kernel. The first set with exactly one match decides.
-     *
-     * @return empty if there is no such set, or if there are no rows
-     */
     Optional<String> guessPath(Build build) {
         if (rows.isEmpty()) {
             return Optional.empty();

@@ -12,20 +12,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Adds source lines to the stack frames in a kernel's report, such as an oops. For example, the frame {@code
- * unuse_pte+0x1c/0x2a0} becomes {@code unuse_pte+0x1c/0x2a0 mm/swapfile.c:2010}.
- *
- * <p>nm gives the address of the frame's function, and addr2line gives the <em>inline chain</em> of the frame's
- * address. That is a list of source positions, from the innermost inlined function to the real function.
+ * Adds source lines to the stack frames in a kernel's report: {@code unuse_pte+0x1c/0x2a0} becomes
+ * {@code unuse_pte+0x1c/0x2a0 mm/swapfile.c:2010}.
  */
 public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
-    /**
-     * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}.
-     *
-     * <p>The group {@code prefix} is {@code [ 1.5] pc : }. It has a timestamp and the name of a register, and both are
-     * optional. The group {@code frame} is {@code SYMBOL+OFFSET/SIZE}, where the size is optional. A marker such as
-     * {@code (P)} may follow.
-     */
+    /** A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}. */
     private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>"
             + "(?:\\[[^]\n]*])? *" // [ 1.5]
             + "(?:(?<register>pc|lr) : )?)" // pc :
@@ -33,13 +24,10 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
             + "\\+0x(?<offset>\\p{XDigit}{1,8})" // +0x1c
             + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)" // /0x2a0
             + "(?: \\(\\w+\\))?$"); // (P)
-    /** The program counter in a register dump. The group captures its value, such as {@code unuse_pte+0x1c/0x2a0}. */
+
     private static final Pattern PROGRAM_COUNTER = Pattern.compile("pc : (\\S+)");
 
-    /**
-     * Adds file and line to each frame of a report. In a call trace, each inlined function gets an extra line. A frame
-     * stays as it is if it does not identify exactly one function.
-     */
+    /** Each inlined function gets an extra line. A frame that does not identify exactly one function stays as it is. */
     public String withSourceLines(String report) {
         try {
             Map<Integer, Long> addresses = frameAddresses(report);
@@ -60,10 +48,7 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
         }
     }
 
-    /**
-     * Returns the kernel address of each frame. The key is the position in the report's text at which the frame's line
-     * starts.
-     */
+    /** The key is the position in the text at which the frame's line starts. */
     private Map<Integer, Long> frameAddresses(String report) {
         Set<String> programCounters = PROGRAM_COUNTER
                 .matcher(report)
@@ -86,10 +71,6 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
         return addresses;
     }
 
-    /**
-     * Returns the functions that a frame may be in. If several functions have the frame's name, the size in the frame
-     * narrows them down.
-     */
     private List<FunctionRange> candidateFunctions(Matcher frame) {
         List<FunctionRange> named = symbols.named(group(frame, "symbol"));
         if (named.size() < 2 || frame.group("size") == null) {
@@ -100,10 +81,6 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
                 .toList();
     }
 
-    /**
-     * Returns a frame with its file and line. A line for each inlined function is put above it, except for the frames
-     * in a register dump (pc and lr).
-     */
     private static String annotate(Matcher frame, List<InlinePosition> chain) {
         StringBuilder text = new StringBuilder();
         if (frame.group("register") == null) {
@@ -115,12 +92,10 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
         return text + frame.group() + " " + outermostLine(chain);
     }
 
-    /** Returns the line in the real function, outside all inlined functions. */
     private static SourceLine outermostLine(List<InlinePosition> chain) {
         return chain.getLast().line();
     }
 
-    /** Returns a named group that is known to have matched. */
     private static String group(Matcher match, String name) {
         return String.valueOf(match.group(name));
     }

@@ -4,15 +4,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A run-time setting that a patch series adds, such as a sysfs file, a sysctl or a module parameter. Code that depends
- * on a knob often does not run until the user sets the knob. {@link Knobs} finds the knobs of a series.
+ * A run-time setting that a series adds, such as a sysfs file, a sysctl or a module parameter.
  *
- * @param name the name of the file or parameter. A module parameter includes its module, as in {@code zswap.enabled}
- * @param path the source file that declares the knob
- * @param line the line of the declaration
- * @param writable whether the user can set the knob
- * @param namesOfValue the variables, static keys, macros and functions through which kernel code reads the knob's value
- * @param writeHandlers the functions that run when the knob is set
+ * @param name a module parameter includes its module, as in {@code zswap.enabled}
+ * @param namesOfValue the variables, static keys, macros and functions through which code reads the value
  */
 public record Knob(
         Kind kind,
@@ -22,7 +17,6 @@ public record Knob(
         boolean writable,
         Set<String> namesOfValue,
         Set<String> writeHandlers) {
-    /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),
         SYSCTL("sysctl"),
@@ -44,9 +38,8 @@ public record Knob(
     }
 
     /**
-     * Returns the pagetwin option that sets this knob, as a hint for the user, such as {@code --append
-     * zswap.enabled=VALUE}. A declaration does not tell in which directory a file appears, so the hint has a
-     * placeholder there.
+     * A hint such as {@code --append zswap.enabled=VALUE}. A declaration does not tell a file's directory, so that is a
+     * placeholder.
      */
     public String option() {
         String start = switch (kind) {
@@ -59,15 +52,13 @@ public record Knob(
         return start + name + "=VALUE";
     }
 
-    /** Whether one of the settings names this knob; see {@link #isAmong(String, List)}. */
     public boolean isAmong(List<String> settings) {
         return isAmong(name, settings);
     }
 
     /**
-     * Whether one of the settings names the knob {@code name}. A setting is a path or a kernel parameter, optionally
-     * followed by {@code =VALUE}. For example, both {@code zswap.enabled=1} and {@code
-     * /sys/module/zswap/parameters/enabled} name the knob {@code zswap.enabled}.
+     * Both {@code zswap.enabled=1} and {@code /sys/module/zswap/parameters/enabled} name the knob
+     * {@code zswap.enabled}.
      */
     public static boolean isAmong(String name, List<String> settings) {
         for (String setting : settings) {

@@ -13,35 +13,25 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The piece of kernel source that declares a <em>knob</em>, which is a kernel parameter or a file in sysfs, procfs or
- * the like. A declaration is recognised by three consecutive tokens, in one of two forms:
+ * The source that declares a kernel parameter or a file in sysfs or the like. It is recognised by three tokens:
+ * {@code MACRO ( name}, as in {@code module_param(enabled, bool, 0644)}, or {@code field = "name"}, as in a sysctl
+ * table.
  *
- * <ul>
- *   <li>{@code MACRO ( name}, as in {@code module_param(enabled, bool, 0644)}. A function call counts as a macro here;
- *   <li>{@code field = "name"}, as in the entry {@code .procname = "swappiness"} of a sysctl table.
- * </ul>
- *
- * @param name the name of the file or parameter, without quotes. It may instead be the name of a variable: see
- *     {@link #isNamedFile}
- * @param line the line of the macro or field
+ * @param name without quotes; it may be that of a variable, see {@link #isNamedFile}
  * @param words the tokens of the macro and its arguments, or of the rest of the table entry
  */
 public record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
-    /** Macros such as {@code __ATTR}, {@code __ATTR_RW} and {@code DEVICE_ATTR_ADMIN_RO}. */
     private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
-    /** The calls that create a debugfs file, such as {@code debugfs_create_u32}. */
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
 
     private static final Pattern MODULE_PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
-    /** The calls that create a proc file. {@code REG} and {@code ONE} are the macros for the files in /proc/PID. */
+    /** {@code REG} and {@code ONE} are the macros for the files in /proc/PID. */
     private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
 
     private static final Set<String> BOOT_PARAMETERS = Set.of("__setup", "early_param", "core_param");
-    /** A word that makes a file read-only: a macro such as {@code __ATTR_RO}, or a mode such as 0444. */
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
 
-    /** Every declaration in a file. */
     public static List<KnobDeclaration> findAllIn(SourceFile file) {
         List<KnobDeclaration> found = new ArrayList<>();
         List<Token> tokens = file.tokens();
@@ -57,7 +47,7 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
                 default -> null;
             };
             if (kind != null) {
-                // The third token is the name. A boot parameter is written "name=", so both quotes and = are removed.
+                // A boot parameter is written "name=", so both quotes and = are removed.
                 String name = tokens.get(i + 2).text().replaceAll("[\"=]", "");
                 found.add(new KnobDeclaration(kind, name, token.line(), wordsFrom(tokens, i)));
             }
@@ -65,20 +55,16 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         return found;
     }
 
-    /** Returns the kind of knob that this field of a table entry names, or null if it names none. */
     private static @Nullable Kind kindOfField(SourceFile file, Token field) {
         if (field.text().equals("procname")) {
             return Kind.SYSCTL;
         }
-        // A .name field names a cgroup file if it is part of a definition of a struct cftype. (A "unit" is one piece of
-        // the parsed file, such as a statement or a whole definition.)
         boolean namesCgroupFile = field.text().equals("name")
                 && file.unitIndexesOnLines(field.line(), field.line())
                         .anyMatch(i -> file.units().get(i).words().contains("cftype"));
         return namesCgroupFile ? Kind.CGROUP : null;
     }
 
-    /** Returns the kind of knob that a macro or function declares, or null if it declares none. */
     private static @Nullable Kind kindOfMacro(SourceFile file, Token macro) {
         String word = macro.text();
         if (SYSFS.matcher(word).matches()) {
@@ -97,10 +83,6 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         return BOOT_PARAMETERS.contains(word) ? Kind.BOOT_PARAMETER : null;
     }
 
-    /**
-     * Returns the tokens of the declaration that begins at index {@code start}. A macro ends with its closing
-     * parenthesis. A table entry ends before the next semicolon or closing brace.
-     */
     private static List<String> wordsFrom(List<Token> tokens, int start) {
         boolean isMacro = tokens.get(start + 1).text().equals("(");
         List<String> words = new ArrayList<>();
@@ -130,7 +112,6 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         };
     }
 
-    /** Whether the user can set the knob, as far as the declaration shows. */
     public boolean isWritable() {
         return switch (kind) {
             // The kernel's command line can set a parameter even if its sysfs file is read-only.
@@ -140,26 +121,13 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         };
     }
 
-    /**
-     * Whether the function or table of operations with the name {@code handler} serves this knob, judged by this
-     * declaration alone. ({@link #handlersIn} also looks inside the tables.) That is so if:
-     *
-     * <ul>
-     *   <li>the declaration mentions the handler;
-     *   <li>the handler is {@code x_show} or {@code x_write}, and the declaration mentions {@code x_fops}; or
-     *   <li>the handler is {@code x_show} or {@code x_store}, and the knob is the sysfs file {@code x}.
-     * </ul>
-     */
+    /** Judges by this declaration alone, while {@link #handlersIn} also looks inside the tables of operations. */
     public boolean hasHandler(String handler) {
         return words.contains(handler)
                 || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
                 || sysfsHandlers().contains(handler);
     }
 
-    /**
-     * Returns the functions in a file that serve this knob: the functions that the declaration mentions, the functions
-     * in a table of operations that it mentions, and the {@link #sysfsHandlers}.
-     */
     public List<SourceFunction> handlersIn(SourceFile file) {
         Set<String> named = new HashSet<>(words);
         named.addAll(sysfsHandlers());
@@ -177,7 +145,6 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
                 .toList();
     }
 
-    /** Returns the conventional handlers of a sysfs file {@code x}: {@code x_show} and {@code x_store}. */
     private List<String> sysfsHandlers() {
         return kind == Kind.SYSFS ? List.of(name + "_show", name + "_store") : List.of();
     }

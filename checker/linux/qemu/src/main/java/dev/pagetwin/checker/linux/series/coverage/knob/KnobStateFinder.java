@@ -11,29 +11,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Guesses the C names through which kernel code reads a {@link Knob}, a run-time setting that a patch series adds.
- * With these names, the coverage report can tell that a condition depends on the knob.
- *
- * <p>For example, the write handler of a sysfs file sets the variable {@code enabled}, and the function {@code
- * is_enabled()} returns that variable. The result, the knob's <em>state</em>, is then {@code enabled} and {@code
- * is_enabled}.
- *
- * <p>The parser divides a file into {@link Unit}s, such as statements and definitions. A unit's words are its tokens.
- *
- * @param newCode what the series introduces. No other names count
+ * Guesses the C names through which code reads a {@link Knob}. If its write handler sets {@code enabled}, and
+ * {@code is_enabled()} returns that, the knob's <em>state</em> is these two names. Only names that the series
+ * introduces count.
  */
 record KnobStateFinder(NewCode newCode) {
-    /** The functions and macros that store to one of their arguments. */
     private static final Pattern STORING_CALL = Pattern.compile(
             "WRITE_ONCE|static_(branch|key)_\\w+|kstrto\\w+|sscanf|atomic\\w*_set|\\w*(set|clear|assign)_bit");
 
-    /**
-     * The maximum number of statements in an <em>accessor</em>, a function like {@code is_enabled()} above. A longer
-     * function probably does other work, so its result need not depend on the knob.
-     */
+    /** A longer function probably does other work, so its result need not depend on the knob. */
     private static final int MAX_ACCESSOR_STATEMENTS = 4;
 
-    /** Returns the variables and fields that hold a knob's value, and the macros and functions that read them. */
     Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writeHandlers) {
         Set<String> state = new HashSet<>(namesInArguments(declaration));
         for (SourceFunction function : withNewCallees(writeHandlers)) {
@@ -49,13 +37,12 @@ record KnobStateFinder(NewCode newCode) {
         return state;
     }
 
-    /** For {@code module_param(enabled, bool, 0644)}, returns {@code enabled} and {@code bool}. */
     private static Set<String> namesInArguments(KnobDeclaration declaration) {
         List<String> words = declaration.words();
         return Unit.names(words.subList(1, words.size()));
     }
 
-    /** Returns the handlers and the new functions that they call, since a handler may leave the store to a helper. */
+    /** A handler may leave the store to a helper. */
     private List<SourceFunction> withNewCallees(List<SourceFunction> handlers) {
         List<SourceFunction> functions = new ArrayList<>(handlers);
         for (SourceFunction helper : newCode.functions()) {
@@ -66,10 +53,7 @@ record KnobStateFinder(NewCode newCode) {
         return functions;
     }
 
-    /**
-     * Returns the names that a statement may store to. A plain assignment stores to the names on its left side. For
-     * {@code flags |= FLAG}, or a call such as {@code WRITE_ONCE()}, all names in the statement are returned.
-     */
+    /** For {@code flags |= FLAG}, or a call such as {@code WRITE_ONCE()}, returns all names in the statement. */
     private static Set<String> namesWrittenBy(Unit unit) {
         List<String> words = unit.words();
         int equalsSign = words.indexOf("=");
@@ -78,12 +62,11 @@ record KnobStateFinder(NewCode newCode) {
         if (changesFlags || words.stream().anyMatch(STORING_CALL.asMatchPredicate())) {
             return unit.names();
         }
-        // Without an equals sign the index is -1, and the left side is empty.
+        // Without an equals sign the index is -1.
         List<String> leftSide = words.subList(0, Math.max(0, equalsSign));
         return Unit.names(leftSide);
     }
 
-    /** Returns the names of the new macros and accessor functions whose value depends on a name in {@code state}. */
     private List<String> accessors(Set<String> state) {
         Stream<String> macros = newCode.macros().stream()
                 .filter(macro -> usesAnyOf(macro, state))
@@ -94,7 +77,6 @@ record KnobStateFinder(NewCode newCode) {
         return Stream.concat(macros, functions).toList();
     }
 
-    /** Whether a function is short, and its result depends on one of the names in {@code state}. */
     private static boolean isAccessor(SourceFunction function, Set<String> state) {
         long statements = function.body().stream()
                 .filter(unit -> unit.is(Unit.Kind.STATEMENT))

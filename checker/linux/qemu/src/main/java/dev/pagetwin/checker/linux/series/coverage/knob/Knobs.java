@@ -16,27 +16,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Finds the {@link Knob}s that a patch series adds: sysfs files, sysctls, module parameters and other run-time
- * settings. The coverage report can then explain that some code did not run because the user has not set a knob.
- *
- * <p>A knob is new if a hunk adds its {@link KnobDeclaration}, and no hunk deletes a declaration of the same name. This
- * class finds declarations by the tokens of the changed files, and relies on the kernel's naming conventions.
+ * Finds the {@link Knob}s that a series adds, by the tokens of the changed files and the kernel's naming conventions.
  */
 public final class Knobs {
 
-    /** The usual names of handlers that set a knob. */
     private static final Pattern WRITER_NAME =
             Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
-    /** The usual names of handlers that do not set a knob. */
     private static final Pattern READER_NAME = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
 
     /** The index of the value among the words of {@code # define NAME value}. */
     private static final int MACRO_VALUE_INDEX = 3;
 
     /**
-     * The start of a regex that finds the module into which an object is linked. The caller appends the object's name.
-     * With {@code a.o} appended, the regex matches the Makefile line {@code zram-y := a.o b.o}, and group 1 is
-     * {@code zram}.
+     * With {@code a.o} appended, this matches the Makefile line {@code zram-y := a.o b.o}, and group 1 is {@code zram}.
      */
     private static final String MODULE_OBJECTS = "(?m)^(?!obj-|lib-|mmu-)" // obj-y and the like name no module
             + "([\\w-]+?)" // the module
@@ -52,7 +44,6 @@ public final class Knobs {
         this.stateFinder = stateFinder;
     }
 
-    /** Finds the new knobs whose declarations are compiled into the kernel, as {@code isCompiled} tells by line. */
     public static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
@@ -75,7 +66,6 @@ public final class Knobs {
         return added;
     }
 
-    /** The names of the knobs that are declared on deleted lines. */
     private Set<String> removedBy(List<Series.FileChange> changes) {
         Set<String> names = new HashSet<>();
         for (Series.FileChange change : changes) {
@@ -88,20 +78,14 @@ public final class Knobs {
         return names;
     }
 
-    /** Whether a change adds this line of the patched file. */
     private static boolean isAddedLine(Series.FileChange change, int line) {
         return change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
     }
 
-    /** Whether a change deletes this line of the unpatched file. */
     private static boolean isDeletedLine(Series.FileChange change, int line) {
         return change.hunks().stream().anyMatch(hunk -> hunk.oldFirst() <= line && line <= hunk.oldLast());
     }
 
-    /**
-     * Makes a knob from a declaration. Adds the functions that set the knob, and its <em>state</em>: the variables,
-     * macros and functions through which kernel code reads its value.
-     */
     private Knob toKnob(SourceFile file, KnobDeclaration declaration) {
         boolean writable = declaration.isWritable();
         List<SourceFunction> writers = writable ? writersOf(declaration, file) : List.of();
@@ -124,27 +108,20 @@ public final class Knobs {
                 .toList();
     }
 
-    /** Whether a handler may set its knob. We assume so, unless its name looks like a reader's and not a writer's. */
     private static boolean maySetKnob(String handler) {
         return WRITER_NAME.matcher(handler).matches()
                 || !READER_NAME.matcher(handler).matches();
     }
 
-    /**
-     * Returns the prefix of a file's module parameters, such as {@code zswap.}. It is the file's
-     * {@code MODULE_PARAM_PREFIX}, or else the module that the Makefile links the file into, or else the file's name.
-     */
+    /** Returns a prefix such as {@code zswap.}. */
     private String moduleParameterPrefix(SourceFile file) {
         for (Unit unit : file.units()) {
             if (unit.name().equals("MODULE_PARAM_PREFIX")) {
-                // The macro's value is a string literal, so its quotes are removed.
                 return unit.words().get(MACRO_VALUE_INDEX).replace("\"", "");
             }
         }
-        // For mm/zswap.c, the stem is "zswap" and the Makefile is mm/Makefile.
         String stem = file.path().replaceAll(".*/|\\.c$", "");
         String makefilePath = file.path().replaceFirst("[^/]*$", "Makefile");
-        // Join each line that ends in a backslash with the next line.
         String makefile = tree.textIfPresent(makefilePath).replace("\\\n", " ");
         Matcher linkedInto =
                 Pattern.compile(MODULE_OBJECTS + Pattern.quote(stem + ".o")).matcher(makefile);

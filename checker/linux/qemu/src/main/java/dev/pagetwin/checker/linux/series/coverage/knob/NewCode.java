@@ -12,24 +12,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The variables, fields, macros and functions that a patch series introduces. A name is new if no changed file
- * contained it before the series. A field of a struct is written with a leading dot, as in {@code .enabled}.
- *
- * <p>The parser divides a file into {@link Unit}s, such as statements and definitions. A unit's words are its tokens.
+ * The names that a series introduces: no changed file had them before. A field has a leading dot, as in
+ * {@code .enabled}.
  */
 final class NewCode {
-    /** The changed C and assembly files, after the series. */
     private final List<SourceFile> files = new ArrayList<>();
 
-    /** Every name that occurs in those files before the series. */
     private final Set<String> oldNames = new HashSet<>();
 
-    /** The variables, fields, constants and macros that the series defines. */
     private final Set<String> newNames = new HashSet<>();
 
     private NewCode() {}
 
-    /** Collects the names that a series introduces in these C and assembly files. */
     static NewCode of(PatchedTree tree, List<Series.FileChange> changes) {
         NewCode code = new NewCode();
         changes.forEach(change -> code.addFile(tree, change.path()));
@@ -49,10 +43,6 @@ final class NewCode {
         }
     }
 
-    /**
-     * Adds the fields that a struct declares to {@link #newNames}, each with a leading dot. A name is taken for a field
-     * if it is followed by a semicolon, a comma, the colon of a bit field, or the bracket of an array.
-     */
     private void addFields(List<String> words) {
         for (int i = 1; i < words.size(); i++) {
             boolean mayEndFieldName = words.get(i).matches("[;,:\\[]");
@@ -62,12 +52,10 @@ final class NewCode {
         }
     }
 
-    /** Returns the new variables, fields, constants and macros. */
     Set<String> names() {
         return newNames;
     }
 
-    /** Returns the definitions of the new macros. */
     List<Unit> macros() {
         return files.stream()
                 .flatMap(file -> file.units().stream())
@@ -75,7 +63,6 @@ final class NewCode {
                 .toList();
     }
 
-    /** Returns the new functions. */
     List<SourceFunction> functions() {
         return files.stream()
                 .flatMap(file -> file.functions().stream())

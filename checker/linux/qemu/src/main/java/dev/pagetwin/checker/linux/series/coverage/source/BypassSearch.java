@@ -11,9 +11,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Finds the condition that made execution bypass a statement, in a kernel function that ran. The search starts at that
- * statement, the <em>target</em>, and goes up through the function to the nearest condition that ran and that can
- * bypass it.
+ * Finds the nearest condition above a statement, the <em>target</em>, that ran and can bypass it.
  *
  * <pre>{@code
  * if (a) {          // depth 1: can bypass the target, by choosing the other branch
@@ -25,19 +23,15 @@ import java.util.Set;
  *     target();     // depth 2
  * }
  * }</pre>
- *
- * <p>The function is read as a list of {@link Unit}s: statements, labels, braces, and <em>heads</em> such as {@code if
- * (a)} or {@code else}. A unit's depth is the number of blocks around it, with or without braces.
  */
 public final class BypassSearch {
-    /** Unit 0 is the function's signature. A search upwards ends there. */
     private static final int SIGNATURE_INDEX = 0;
 
     private final SourceFunction function;
     private final List<Unit> units;
     private final ExecutedSource executed;
 
-    /** The labels whose gotos have been searched already. Gotos may form a cycle. */
+    /** Gotos may form a cycle. */
     private final Set<String> followedLabels = new HashSet<>();
 
     private BypassSearch(SourceFunction function, ExecutedSource executed) {
@@ -46,7 +40,6 @@ public final class BypassSearch {
         this.executed = executed;
     }
 
-    /** Returns the nearest condition that ran and that can bypass the unit at an index of {@code function.units()}. */
     public static Optional<Unit> nearestCondition(SourceFunction function, int targetIndex, ExecutedSource executed) {
         return new BypassSearch(function, executed).searchFrom(targetIndex);
     }
@@ -87,10 +80,7 @@ public final class BypassSearch {
         return !bodyAlwaysRuns && executed.anyLineRan(function.path(), head.first(), head.last());
     }
 
-    /**
-     * Lists the heads that enclose the target or jump past it, and the goto labels on the way to it. The nearest comes
-     * first. In the example, the result is {@code if (c)} and {@code if (a)}.
-     */
+    /** The heads that enclose the target or jump past it, and the goto labels on the way, nearest first. */
     private List<Unit> candidatesAbove(int targetIndex) {
         List<Unit> candidates = new ArrayList<>();
         Unit target = units.get(targetIndex);
@@ -119,7 +109,6 @@ public final class BypassSearch {
         return candidates;
     }
 
-    /** Whether a unit opens the block that we are walking up, whose statements have this depth. */
     private static boolean opensBlock(Unit unit, int blockDepth) {
         if (isCaseLabel(unit)) {
             // A case label has the depth of the statements after it. A deeper one is in a switch that has ended.
@@ -128,10 +117,7 @@ public final class BypassSearch {
         return unit.is(Kind.CONTROL) && unit.depth() < blockDepth;
     }
 
-    /**
-     * Returns the index of the head that decides whether a block runs. For a block that opens with {@code else}, that
-     * is the {@code if}. For a case label, it is the {@code switch}. Otherwise it is the opening unit itself.
-     */
+    /** For a block that opens with {@code else}, that is the {@code if}. For a case label, it is the {@code switch}. */
     private OptionalInt findHeadThatChooses(int openingIndex, int blockDepth) {
         int maxHeadDepth = blockDepth - 1;
         for (int i = openingIndex; i > SIGNATURE_INDEX; i--) {
@@ -147,11 +133,6 @@ public final class BypassSearch {
         return OptionalInt.empty();
     }
 
-    /**
-     * Whether the unit at an index is a condition whose body jumps away, as in {@code if (err) return;}.
-     *
-     * @param blockDepth the depth of the innermost block that holds both this unit and the target
-     */
     private boolean canJumpPastTarget(int index, int blockDepth) {
         Unit head = units.get(index);
         if (!head.is(Kind.CONTROL) || isElse(head)) {
@@ -165,7 +146,6 @@ public final class BypassSearch {
         return jumps.stream().anyMatch(jump -> firstWord(jump).matches("return|goto"));
     }
 
-    /** Returns the jumps in a head's body that no further branch encloses. */
     private List<Unit> jumpsDirectlyInBody(int headIndex) {
         int bodyDepth = units.get(headIndex).depth() + 1;
         return units.subList(headIndex + 1, units.size()).stream()

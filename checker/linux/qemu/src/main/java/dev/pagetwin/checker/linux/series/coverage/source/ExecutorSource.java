@@ -7,12 +7,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells which system calls and files the guest uses. The executor is the C program that runs the tests in the guest;
- * its source is searched with regular expressions. {@code CallerSearch} needs the answers, and a false "yes" only keeps
- * code from being exempt.
+ * Tells which system calls and files the guest uses, by regular expressions on the executor's source. A false "yes"
+ * only keeps code from being exempt.
  */
 public final class ExecutorSource {
-    /** The text of executor.c and of the headers that it includes, apart from the generated one. */
     private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
             .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
             .map(CSources.EXECUTOR::body)
@@ -31,8 +29,8 @@ public final class ExecutorSource {
             .collect(Collectors.toSet());
 
     /**
-     * Matches the names of the files that the executor may open. The last word of each of its string literals counts as
-     * a name, and a printf conversion in it matches any text. A prefix such as {@code memory.} is ignored.
+     * The last word of each string literal counts as a file name, in which a printf conversion matches any text. A
+     * prefix such as {@code memory.} is ignored.
      */
     private static final Pattern FILE_NAMES = Pattern.compile(firstGroups("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
             .map(name -> name.replaceAll("%\\w", ".*"))
@@ -40,17 +38,14 @@ public final class ExecutorSource {
 
     private ExecutorSource() {}
 
-    /** Whether the executor makes the system call with this number. */
     public static boolean makesSystemCall(int systemCall) {
         return SYSTEM_CALL_NUMBERS.contains(Integer.toString(systemCall));
     }
 
-    /** Whether the executor may open a file of this name, in any directory. */
     public static boolean mayOpenFile(String name) {
         return FILE_NAMES.matcher(name.replaceFirst(".*/", "")).matches();
     }
 
-    /** The first group of each match. */
     private static Stream<String> firstGroups(String regex, String text) {
         return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
     }

@@ -10,25 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells which hunks of a changed C or assembly file need to be tested. These do not:
- *
- * <ul>
- *   <li>a hunk of a deleted file;
- *   <li>a hunk that changes only comments, layout or the name of a static function;
- *   <li>a hunk that changes only braces, labels, declarations and the like, if another hunk changes real code in the
- *       same function.
- * </ul>
- *
- * @param before the file without the patch series
- * @param after the file with the patch series
+ * Tells which hunks of a C or assembly file need no test: those of a deleted file, those that change only comments,
+ * layout or the name of a static function, and structural ones in a function with a real change.
  */
 public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile after) {
-    /** False if only comments and white space differ. */
     public boolean changesCode() {
         return !before.words().equals(after.words());
     }
 
-    /** Returns the hunks that need to be tested, as indexes of {@code change.hunks()}. */
     public Set<Integer> indexesToTest() {
         // A file that the series deletes is empty afterwards, and has nothing to run.
         boolean hasNewCode = changesCode() && !change.after().isEmpty();
@@ -42,10 +31,7 @@ public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile
         return indexes;
     }
 
-    /**
-     * Maps the old name of each renamed static function to its new name. A function that was really deleted maps to its
-     * own name.
-     */
+    /** A function that was really deleted maps to its own name. */
     private Map<String, String> renamedFunctions() {
         // A function counts as renamed if its name has vanished, and a function with a new name has the same body.
         Map<List<String>, String> addedByBody = new HashMap<>();
@@ -56,10 +42,7 @@ public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile
         return renames;
     }
 
-    /**
-     * Whether the hunk at an index changes any token, apart from renamed functions. The comparison runs up to the next
-     * hunk, since a hunk that opens or closes a comment also changes the meaning of the lines after it.
-     */
+    /** Compares up to the next hunk, since a hunk that opens or closes a comment changes the lines after it too. */
     private boolean changesTokens(int index, Map<String, String> renames) {
         List<Series.Hunk> hunks = change.hunks();
         boolean isLast = index + 1 == hunks.size();
@@ -71,10 +54,6 @@ public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile
         return !oldWords.equals(after.words(hunks.get(index).newFirst(), newLast));
     }
 
-    /**
-     * Whether a hunk only prepares for another hunk in the same function. That is so if this hunk is structural, and
-     * the other hunk changes real code.
-     */
     private boolean onlySupportsOtherHunk(Series.Hunk hunk) {
         SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
         if (function == null || !isStructural(hunk)) {
@@ -89,7 +68,6 @@ public record HunkFilter(Series.FileChange change, SourceFile before, SourceFile
         return false;
     }
 
-    /** Whether all the lines that a hunk deletes and adds are structural, such as braces, labels or declarations. */
     private boolean isStructural(Series.Hunk hunk) {
         return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
                 && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());

@@ -19,28 +19,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The input for Kconfig: the user's {@code --config} file, combined with the options that pagetwin needs. The file is
- * either a <em>fragment</em>, which goes on top of pagetwin's small default config, or a <em>full</em> .config such as
- * a distribution's. Options are named with their prefix {@code CONFIG_}.
+ * The input for Kconfig: the options that pagetwin needs, and the user's {@code --config} file, a fragment or a full
+ * .config. Options are named with their prefix {@code CONFIG_}.
  *
- * @param debug the kernel's debug checks to switch on
- * @param nameForMessages the name of the user's file, for messages
- * @param userValues the value of each option in that file, in the file's order. The order matters: of several options
- *     in one Kconfig choice, the last wins
- * @param isFullConfig whether the user gave a whole .config and not a fragment
+ * @param userValues in the file's order: of several options in one Kconfig choice, the last wins
  */
 public record ConfigRequest(
         String nameForMessages, Map<String, String> userValues, boolean isFullConfig, DebugOptions debug) {
-    /** {@code --config android} selects pagetwin's Android fragment. A file of that name needs {@code ./android}. */
+    /** Selects pagetwin's own fragment. For a file of this name, write {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
 
-    /**
-     * A full config gets these options in addition to {@link #required}. They provide what the required options depend
-     * on, the files in /proc, and swap devices.
-     */
+    /** What the required options depend on, the files in /proc, and swap devices. */
     private static final List<String> ADDED_TO_FULL_CONFIG = withConfigPrefix(
             "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
 
@@ -48,11 +40,7 @@ public record ConfigRequest(
         return Stream.of(names.split(" ")).map(name -> "CONFIG_" + name).toList();
     }
 
-    /**
-     * Reads the file of {@code --config}, or returns the default request if {@code file} is null.
-     *
-     * @throws BadInput if the file is unreadable, malformed, empty or for another architecture
-     */
+    /** @throws BadInput if the file is unreadable, malformed, empty or for another architecture */
     public static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
             return new ConfigRequest("default config", Map.of(), /* isFullConfig= */ false, debug);
@@ -99,7 +87,6 @@ public record ConfigRequest(
         return values;
     }
 
-    /** Whether a line that sets no option is an error. */
     private static boolean isMalformed(String line) {
         if (line.startsWith("#")) {
             // A comment is fine, unless it starts like a setting, as in "# CONFIG_SWAP is not set yet".
@@ -108,32 +95,27 @@ public record ConfigRequest(
         return !line.isEmpty();
     }
 
-    /** Sets an option and moves it to the end of the map. */
     private static void putLast(Map<String, String> values, String option, String value) {
         values.remove(option);
         values.put(option, value);
     }
 
-    /** Returns a copy in which these options are removed from the user's options. */
     public ConfigRequest without(Set<String> options) {
         Map<String, String> remaining = new LinkedHashMap<>(userValues);
         options.forEach(remaining::remove);
         return new ConfigRequest(nameForMessages, remaining, isFullConfig, debug);
     }
 
-    /** Whether the user's fragment decides this option. */
     public boolean isSetByFragment(String option) {
         return !isFullConfig && userValues.containsKey(option);
     }
 
-    /** Returns the options that must be on: those that pagetwin needs, and those of {@link #debug}. */
     public List<String> required() {
         List<String> required = new ArrayList<>(KernelConfig.required());
         required.addAll(debug.options());
         return required;
     }
 
-    /** Returns the input for Kconfig, in the format of a .config, with the options in {@code extra} switched on. */
     public String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.defaultFragment());
         Map<String, String> values = isFullConfig ? adaptFull(defaults) : addFragment(defaults);
@@ -144,10 +126,8 @@ public record ConfigRequest(
         return text.toString();
     }
 
-    /** Adds the user's fragment to the default options in {@code values}, and returns that map. */
     private Map<String, String> addFragment(Map<String, String> values) {
-        // The config is completed with allnoconfig, which switches off only options that have a prompt. This option
-        // gives the partition parsers a prompt, so that they are left out.
+        // allnoconfig switches off only options with a prompt. This gives the partition parsers one.
         values.put("CONFIG_PARTITION_ADVANCED", "y");
         // The default config has 39-bit virtual addresses, which exist only with 4K pages.
         if ("y".equals(userValues.get("CONFIG_ARM64_16K_PAGES"))
@@ -159,10 +139,7 @@ public record ConfigRequest(
         return values;
     }
 
-    /**
-     * Returns the user's full config, adapted for pagetwin. pagetwin builds no modules. So if the user has made an
-     * option a module ({@code =m}), and pagetwin's default config names that option too, it is built in ({@code =y}).
-     */
+    /** pagetwin builds no modules, so an {@code =m} option that the default config names too is built in. */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(userValues);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);

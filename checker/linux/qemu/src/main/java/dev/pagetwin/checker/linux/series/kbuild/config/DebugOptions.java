@@ -21,7 +21,6 @@ public enum DebugOptions {
         return label;
     }
 
-    /** The config options that must be on. */
     List<String> options() {
         return symbols.stream().map(symbol -> "CONFIG_" + symbol).toList();
     }

@@ -9,33 +9,24 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The condition of an {@code #if}, reduced to a boolean formula over config options and macros. For example,
- * {@code defined(CONFIG_A) && !IS_ENABLED(CONFIG_B)} becomes {@code All(A on, B off)}. Any other test, such as a
- * comparison, has an unknown value. The coverage report uses formulas to explain why a line was not compiled.
+ * The condition of an {@code #if}, as a boolean formula over config options and macros. Any other test, such as a
+ * comparison, has an unknown value.
  */
 public sealed interface Formula {
-    /** True if the option or macro {@code name} is defined (for {@code on}), or undefined (for {@code !on}). */
     record Literal(String name, boolean on) implements Formula {}
 
     /** A value that no option changes: false for 0, true for 1, and unknown for a test such as {@code A > 2}. */
     record FixedTruth(Truth truth) implements Formula {}
 
-    /** A conjunction. */
     record All(List<Formula> parts) implements Formula {}
 
-    /** A disjunction. */
     record Any(List<Formula> parts) implements Formula {}
 
-    /**
-     * Parses the tokens of a condition. Negations are pushed down to the literals.
-     *
-     * @param asWritten true to get the formula of the condition as it is written, false to get its negation
-     */
+    /** Pushes negations down to the literals. Unless {@code asWritten}, returns the negation of the condition. */
     static Formula parse(List<String> words, boolean asWritten) {
         if (indexOutsideParentheses(words, "?") >= 0) {
             return new FixedTruth(Truth.UNKNOWN);
         }
-        // Split at the operator with the lowest precedence.
         for (String operator : List.of("||", "&&")) {
             int operatorIndex = indexOutsideParentheses(words, operator);
             if (operatorIndex >= 0) {
@@ -67,10 +58,7 @@ public sealed interface Formula {
         return isSingleName ? new Literal(first, /* on= */ asWritten) : new FixedTruth(Truth.UNKNOWN);
     }
 
-    /**
-     * Evaluates this formula. A name in {@code options} is on. Any other name is off if it starts with {@code CONFIG_},
-     * and otherwise unknown.
-     */
+    /** A name that is not in {@code options} is off if it starts with {@code CONFIG_}, and otherwise unknown. */
     default Truth evaluate(Set<String> options) {
         return switch (this) {
             case FixedTruth(Truth truth) -> truth;
@@ -86,9 +74,8 @@ public sealed interface Formula {
         };
     }
 
-    /** Returns the index of the first {@code operator} that is not inside parentheses, or -1. */
+    /** Returns -1 if there is none. */
     private static int indexOutsideParentheses(List<String> words, String operator) {
-        // Each step skips one word, or a whole group in parentheses.
         for (int i = 0; i < words.size(); i = indexOfClosing(words, i) + 1) {
             if (words.get(i).equals(operator)) {
                 return i;
@@ -97,10 +84,7 @@ public sealed interface Formula {
         return -1;
     }
 
-    /**
-     * If the word at {@code start} is an opening parenthesis, returns the index of the matching closing one, or the
-     * number of words if there is none. For any other word, returns {@code start}.
-     */
+    /** Returns {@code start} for a word that opens no parenthesis, and the number of words if it is not closed. */
     private static int indexOfClosing(List<String> words, int start) {
         int depth = 0;
         for (int i = start; i < words.size(); i++) {
@@ -117,12 +101,8 @@ public sealed interface Formula {
     }
 
     /**
-     * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
-     * part that needs the fewest options is chosen. A {@link FixedTruth} is assumed to hold.
-     *
-     * @param isOn tells which options are on now
-     * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
-     *     {@code !CONFIG_A} while CONFIG_A is on
+     * Returns the fewest options to switch on to make this true, assuming that a {@link FixedTruth} holds. An empty
+     * optional if switching options on cannot help.
      */
     default Optional<Set<String>> missingOptions(Predicate<String> isOn) {
         return switch (this) {

@@ -10,23 +10,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * The names of the options that a set of Kconfig files defines. Comparing these names before and after a patch series
- * shows which options the series adds.
- */
+/** The names of the options that a set of Kconfig files defines. */
 public final class Kconfig {
     private final Set<String> boolAndTristateOptions = new TreeSet<>();
     private final Set<String> allOptions = new HashSet<>();
 
-    /** Whether the name of a file starts with {@code Kconfig}. */
     public static boolean isKconfig(String path) {
         return path.startsWith("Kconfig", path.lastIndexOf('/') + 1);
     }
 
     /**
-     * Reads the Kconfig files among {@code paths}, and ignores the other paths. {@code source} lines are not followed.
-     *
-     * @param overlay the files in which the version to read differs from {@code tree}
+     * Reads the Kconfig files among {@code paths}. {@code source} lines are not followed.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -42,7 +36,7 @@ public final class Kconfig {
     }
 
     private void parse(String text) {
-        // The option whose attributes are being read. Empty in a "choice", whose "bool" line belongs to no option.
+        // Empty in a "choice", whose "bool" line belongs to no option.
         String name = "";
         for (String line : statements(text)) {
             String[] words = line.split(" ", 2);
@@ -58,13 +52,10 @@ public final class Kconfig {
         }
     }
 
-    /** Returns the lines of a Kconfig file, without indentation, comments and help texts. */
     private static List<String> statements(String text) {
-        // Join the lines that end in a backslash, and expand tabs.
         String normalized = text.replace("\\\n", " ").replace("\t", " ".repeat(8));
         List<String> statements = new ArrayList<>();
-        // The indentation of the current help text, or 0 outside a help text. A help text starts after the keyword
-        // "help", and ends before the first line that is indented less than its own first line.
+        // 0 outside a help text, which ends at the first line indented less than its own first line.
         int helpIndent = 0;
         boolean previousLineWasHelp = false;
         for (String line : normalized.split("\n")) {
@@ -86,14 +77,12 @@ public final class Kconfig {
         return statements;
     }
 
-    /** Returns the options that are defined here, but not in {@code base}. */
     public Set<String> addedSince(Kconfig base) {
         Set<String> added = new TreeSet<>(allOptions);
         added.removeIf(base.allOptions::contains);
         return added;
     }
 
-    /** Returns whether an option is a bool or a tristate. */
     public boolean isBoolOrTristate(String option) {
         return boolAndTristateOptions.contains(option);
     }

@@ -5,23 +5,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * The object files of one kernel build, with a record of what they were built from. A build directory ({@code
- * Workspace}) keeps several such sets, of three main kinds:
- *
- * <ul>
- *   <li>A <em>base set</em> is built from the tree without the patch series.
- *   <li>The <em>series set</em> is built from the patched tree.
- *   <li>The <em>header set</em> is a copy of a base set, for a series that changes headers. The objects that the change
- *       cannot affect are marked as up to date in it.
- * </ul>
- *
- * <p>make works on one set at a time, the <em>active</em> set, whose objects are moved to make's output directory.
- *
- * @param directory holds a small file for each {@link State}, and also the objects while the set is not active. make
- *     runs in a sandbox, and cannot see this directory
+ * The object files of one kernel build, with a record of what they were built from. {@code directory}, which make's
+ * sandbox cannot see, has a file for each {@link State}, and the objects while the set is not active.
  */
 public record ObjectSet(Path directory) {
-    /** The things that are recorded about a set. */
     public enum State {
         /** The digest and modification time that each source file had when make last ran on this set. */
         MANIFEST,
@@ -45,18 +32,16 @@ public record ObjectSet(Path directory) {
         REASONS
     }
 
-    /** The directory of the objects while the set is not active. */
     public Path objects() {
         return directory.resolve("objects");
     }
 
-    /** The file in which a state is recorded. */
     public Path file(State state) {
         return directory.resolve(state.name().toLowerCase(Locale.ROOT));
     }
 
     /**
-     * Returns a recorded state, or the empty string if it was never recorded.
+     * Empty if it was never recorded.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -64,17 +49,13 @@ public record ObjectSet(Path directory) {
         return StateFiles.read(file(state));
     }
 
-    /**
-     * Records a state.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public void set(State state, String value) throws IOException {
         StateFiles.write(file(state), value);
     }
 
     /**
-     * Returns the cache key of the kernel that was last built from these objects; empty if that build did not finish.
+     * Empty if the last build did not finish.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -83,7 +64,7 @@ public record ObjectSet(Path directory) {
     }
 
     /**
-     * Whether these objects are a complete build of some kernel. The user's tree may have changed since.
+     * The user's tree may have changed since.
      *
      * @throws IOException if a file cannot be accessed
      */
@@ -91,11 +72,7 @@ public record ObjectSet(Path directory) {
         return !lastBuiltKey().isEmpty();
     }
 
-    /**
-     * Forgets the last build, because the objects no longer match its kernel.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public void markBuildIncomplete() throws IOException {
         set(State.BUILT, "");
     }

@@ -10,52 +10,33 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * The {@link ObjectSet}s of one build directory. Each set holds the object files of one kernel build. This class names
- * the sets, and tells which of them a new build can start from. {@code Workspace} does the copying and moving. The
- * <em>base</em> is the tree without the patch series.
- *
- * @param directory has a subdirectory for each set
- */
+/** Names the {@link ObjectSet}s of a workspace, and tells which of them a new build can start from. */
 public record ObjectSets(Path directory) {
-    /** Returns the set in a subdirectory, which need not exist. */
     public ObjectSet named(String name) {
         return new ObjectSet(directory.resolve(name));
     }
 
     /**
-     * Returns the base's set for one toolchain and config. The base is trusted, so these sets are kept even when its
-     * sources change. kbuild then recompiles what is out of date.
-     *
-     * @param toolsDigest a digest of the tools that build it
-     * @param requestedConfig the options that are requested from Kconfig, one on each line
+     * The base is trusted, so its sets are kept even when its sources change. kbuild recompiles what is out of date.
      */
     public ObjectSet base(String toolsDigest, String requestedConfig) {
         return named("base-" + toolsDigest + "-" + Digest.of(requestedConfig));
     }
 
-    /**
-     * Returns the set in which the patched kernels are built, a copy of another set. A series can run any command
-     * during its build, so it must not see the other sets.
-     */
+    /** A copy of another set: a series can run any command during its build, so it must not see the others. */
     public ObjectSet series() {
         return named("series");
     }
 
-    /**
-     * Returns the set from which a series starts if it changes headers. It is a copy of a base set, in which the
-     * objects that the change cannot affect are marked as up to date.
-     */
+    /** A copy of a base set, in which the objects that changed headers cannot affect are marked as up to date. */
     public ObjectSet headerSet() {
         return named("headers");
     }
 
-    /** Returns the set for work whose objects are thrown away. */
     public ObjectSet scratch() {
         return named("scratch");
     }
 
-    /** Returns the base's sets that exist. */
     public List<ObjectSet> baseSetsNewestFirst() {
         return Directories.subdirectories(directory).stream()
                 .filter(set -> Directories.name(set).startsWith("base-"))
@@ -64,12 +45,7 @@ public record ObjectSets(Path directory) {
                 .toList();
     }
 
-    /**
-     * Among the sets that the same tools have built, returns the set whose requested config is closest to {@code
-     * requestedConfig}.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String requestedConfig)
             throws IOException {
         Optional<ObjectSet> nearest = Optional.empty();
@@ -85,7 +61,7 @@ public record ObjectSets(Path directory) {
         return nearest;
     }
 
-    /** Returns the number of lines that only one of two texts has. Neither text may repeat a line. */
+    /** Neither text may repeat a line. */
     private static long countUnsharedLines(String first, String second) {
         long total = (first + second).lines().count();
         long distinct = (first + second).lines().distinct().count();
@@ -95,37 +71,24 @@ public record ObjectSets(Path directory) {
     }
 
     /**
-     * Whether a series can start from the objects that the previous series has left in {@link #series}, instead of from
-     * a new copy of {@code original}. All of these conditions must hold:
+     * A series may keep the previous series' objects if both run the same host code, so that neither can tamper with
+     * the other's; if both change some file, so that it saves work; and if the kernel comes out the same as from a new
+     * copy of {@code original}.
      *
-     * <ul>
-     *   <li>Both series run the same code on the host, so neither can tamper with the other's objects.
-     *   <li>Some file is changed by both series, so keeping the objects can save work.
-     *   <li>The kernel comes out the same as from a new copy.
-     * </ul>
-     *
-     * @param original a base set, or the set {@link #headerSet}
-     * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
-     * @param changed the files in which the series differs from the base
      * @throws IOException if a file cannot be accessed
      */
     public boolean canKeepSeriesObjects(ObjectSet original, String hostCodeDigest, Set<String> changed)
             throws IOException {
         List<String> changedBefore = series().get(State.CHANGED).lines().toList();
-        // In the set "headers", REUSED lists the objects that were not recompiled after the change to headers.
-        // Suppose that a.o is one of them, and that only the previous series changed a.c. A new copy would have the old
-        // a.o. But among the previous series' objects, make would recompile a.o, and so might give a different kernel.
+        // If a.o is REUSED and only the previous series changed a.c, a new copy would have the old a.o. Here make would
+        // recompile it, and might give a different kernel.
         boolean mayDifferFromNewCopy = !original.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         boolean runsSameHostCode = series().get(State.LINEAGE).equals(hostCodeDigest);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
         return runsSameHostCode && sharesFiles && !mayDifferFromNewCopy;
     }
 
-    /**
-     * Makes {@link #canKeepSeriesObjects} return false until the set {@link #series} has been copied anew.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public void markSeriesObjectsStale() throws IOException {
         series().set(State.LINEAGE, "");
     }

@@ -6,11 +6,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Tells which files of the user's tree are not sources of an arm64 kernel. Such files are neither hashed nor copied, so
- * a build in the user's own tree does not invalidate the cached kernels.
+ * Tells which files of the user's tree are not sources of an arm64 kernel. They are neither hashed nor copied, so a
+ * build in the user's own tree does not invalidate the cached kernels.
  */
 public final class SourceFilter {
-    /** The suffixes of files that a build or a patch tool has made. */
     private static final Set<String> PRODUCT_SUFFIXES = Set.of(
             "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
 
@@ -26,31 +25,20 @@ public final class SourceFilter {
             "signing_key.pem",
             "dtbs-list");
 
-    /**
-     * The files that an arm64 kernel never needs, which are a third of the tree. The Kconfig files and tables of other
-     * architectures do not match, since the build may read them.
-     */
-    private static final Pattern UNUSED = Pattern.compile(
-            // Documentation, except for its Kconfig file.
-            "Documentation/(?!Kconfig).*"
-                    + "|tools/(testing/selftests|perf)/.*"
-                    // The device trees of other architectures.
-                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?"
-                    // The code of other architectures, except for 32-bit arm, which the build may read.
-                    + "|arch/(?!arm)[^/]+/.*\\.[chS]");
+    /** A third of the tree. The Kconfig files and tables of other architectures stay, since the build may read them. */
+    private static final Pattern UNUSED = Pattern.compile("Documentation/(?!Kconfig).*"
+            + "|tools/(testing/selftests|perf)/.*"
+            + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?"
+            // The code of other architectures, except for 32-bit arm, which the build may read.
+            + "|arch/(?!arm)[^/]+/.*\\.[chS]");
 
     private SourceFilter() {}
 
-    /** Whether an arm64 kernel is built without this file; see {@link #UNUSED}. */
     public static boolean isUnusedOnArm64(String path) {
         return UNUSED.matcher(path).matches();
     }
 
-    /**
-     * Returns whether a file was made by a build, an editor or a run of pagetwin. All hidden files count as such.
-     *
-     * @param exists tells which other paths the tree has
-     */
+    /** Whether a build, an editor or pagetwin has made a file. All hidden files count as such. */
     public static boolean isGenerated(String path, Predicate<String> exists) {
         int nameStart = path.lastIndexOf('/') + 1;
         String name = path.substring(nameStart);
@@ -61,7 +49,6 @@ public final class SourceFilter {
                 || name.endsWith(".tab.h")
                 || name.endsWith(".tab.c")
                 || name.contains(".asn1.")
-                // A file in which pagetwin has reported its results.
                 || TreeFiles.isOutput(path, exists)
                 || PRODUCT_NAMES.contains(name)
                 || PRODUCT_SUFFIXES.contains(suffix)

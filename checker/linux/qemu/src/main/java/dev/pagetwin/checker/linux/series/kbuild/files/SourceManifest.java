@@ -13,14 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * A list of a kernel's source files, by which a build tells what has changed since an earlier build. Each path has an
- * entry such as {@code "DIGEST+ 1700000000000000"}, which consists of:
- *
- * <ol>
- *   <li>the digest of the file;
- *   <li>a plus if the file is compiled without the precompiled header (PCH), and otherwise a space;
- *   <li>a space, and the file's modification time in microseconds.
- * </ol>
+ * The source files of a build. An entry such as {@code "DIGEST+ 1700000000000000"} has the digest, a plus if the file
+ * is compiled without the precompiled header (else a space), a space, and the modification time in microseconds.
  */
 public final class SourceManifest {
     private static final String WITHOUT_PCH_MARK = "+";
@@ -33,7 +27,7 @@ public final class SourceManifest {
     }
 
     /**
-     * Reads a manifest. A missing file gives an empty manifest.
+     * A missing file gives an empty manifest.
      *
      * @throws IOException if the file cannot be accessed
      */
@@ -41,11 +35,7 @@ public final class SourceManifest {
         return new SourceManifest(StateFiles.readMap(file));
     }
 
-    /**
-     * Replaces a file by this manifest.
-     *
-     * @throws IOException if the file cannot be accessed
-     */
+    /** @throws IOException if the file cannot be accessed */
     public void write(Path file) throws IOException {
         StateFiles.writeMap(file, entryByPath);
     }
@@ -61,17 +51,14 @@ public final class SourceManifest {
         StateFiles.write(file, StateFiles.read(file) + unknown);
     }
 
-    /** Whether no source file is listed. */
     public boolean isEmpty() {
         return entryByPath.isEmpty();
     }
 
-    /** Whether a source file is listed. */
     public boolean contains(String path) {
         return entryByPath.containsKey(path);
     }
 
-    /** Returns a source file's modification time, or empty if the file is not listed. */
     public Optional<FileTime> timeOf(String path) {
         String entry = entryByPath.get(path);
         if (entry == null) {
@@ -82,11 +69,8 @@ public final class SourceManifest {
     }
 
     /**
-     * Returns the manifest of another version of the sources. A file keeps its modification time if it has the same
-     * digest as in this manifest, and is compiled in the same way.
-     *
-     * @param digestByPath the source files of that version
-     * @param now the modification time for all other files, in microseconds
+     * A file keeps its time if its digest and way of compiling are the same. The others get {@code now}, in
+     * microseconds.
      */
     public SourceManifest updatedTo(Map<String, String> digestByPath, Set<String> filesWithoutPch, long now) {
         Map<String, String> updated = new HashMap<>(2 * entryByPath.size());
@@ -98,7 +82,6 @@ public final class SourceManifest {
         return new SourceManifest(updated);
     }
 
-    /** Returns the paths that only one of two manifests has, or whose entries differ in any way. */
     public Set<String> pathsDifferingFrom(SourceManifest other) {
         Set<String> paths = new LinkedHashSet<>();
         entryByPath.forEach((path, entry) -> {
@@ -110,7 +93,6 @@ public final class SourceManifest {
         return paths;
     }
 
-    /** Returns the paths that another version of the sources adds, deletes, or has with another digest. */
     public Set<String> pathsWithOtherContents(Map<String, String> digestByPath) {
         Set<String> paths = new HashSet<>();
         digestByPath.forEach((path, digest) -> {

@@ -14,20 +14,12 @@ import java.util.Map;
 public final class StateFiles {
     private StateFiles() {}
 
-    /**
-     * Returns the text of a file, or the empty string if the file is missing.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public static String read(Path file) throws IOException {
         return Files.isRegularFile(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
     }
 
-    /**
-     * Replaces a file atomically, and creates its directory if necessary.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public static void write(Path file, String text) throws IOException {
         Path temporary =
                 Files.createTempFile(Files.createDirectories(Directories.parent(file)), ".new-", /* suffix= */ null);
@@ -49,11 +41,7 @@ public final class StateFiles {
         return map;
     }
 
-    /**
-     * Writes a map in the form that {@link #readMap} reads.
-     *
-     * @throws IOException if a file cannot be accessed
-     */
+    /** @throws IOException if a file cannot be accessed */
     public static void writeMap(Path file, Map<String, String> map) throws IOException {
         StringBuilder text = new StringBuilder();
         map.forEach((key, value) -> text.append(key).append('\0').append(value).append('\0'));

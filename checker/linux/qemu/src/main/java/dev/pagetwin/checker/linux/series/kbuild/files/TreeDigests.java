@@ -15,25 +15,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Computes the digest of each source file in the user's kernel tree. Hashing a whole tree takes long, so digests are
- * remembered between runs, by the <em>stamp</em> of their file: its inode number, size and ctime. Every edit changes
- * the stamp, so only the files with a new stamp are hashed.
- *
- * @param listing provides the tree's files and their stamps
- * @param index a cache directory for this tree. Its file {@code stamps} maps each known stamp to a digest
- * @param checkStop throws if the user has asked to stop
+ * The digests of the files in the user's tree. Hashing it takes long, so the file {@code stamps} in {@code index}
+ * remembers them by the stamps of the {@code TreeListing}.
  */
 public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable checkStop) {
-    /** The most paths on one command line of sha256sum. */
     private static final int FILES_PER_COMMAND = 1000;
 
     private static final Duration SHA256SUM_TIMEOUT = Duration.ofMinutes(30);
 
-    /**
-     * Returns the digest of each source in the user's tree. Only files with a new stamp are read.
-     *
-     * @throws IOException if a file or the index cannot be accessed
-     */
+    /** @throws IOException if a file or the index cannot be accessed */
     public SortedMap<String, String> digestByPath() throws IOException {
         Map<String, String> stampByPath = listing.sourceStamps();
         Map<String, String> oldDigestByStamp = StateFiles.readMap(index.resolve("stamps"));
@@ -44,7 +34,6 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
             }
         });
         Map<String, String> newDigestByPath = hashFiles(pathsToHash);
-        // Build the new index, and the result. The capacity is large enough to avoid rehashing.
         Map<String, String> digestByStamp = new HashMap<>(2 * stampByPath.size());
         SortedMap<String, String> digestByPath = new TreeMap<>();
         for (Map.Entry<String, String> file : stampByPath.entrySet()) {
@@ -65,10 +54,7 @@ public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable c
         return digestByPath;
     }
 
-    /**
-     * Hashes regular files, and returns their digests by path. Unreadable files are left out. This runs sha256sum,
-     * which is several times as fast as hashing in a JVM that has just started.
-     */
+    /** Leaves out unreadable files. sha256sum is several times as fast as hashing in a JVM that has just started. */
     private Map<String, String> hashFiles(List<String> paths) {
         Map<String, String> digests = new HashMap<>();
         for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {

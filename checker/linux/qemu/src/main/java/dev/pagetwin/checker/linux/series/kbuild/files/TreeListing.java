@@ -21,42 +21,29 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The files of the user's tree, each with a stamp that every edit changes: {@code INODE:SIZE:CTIME}. Listing a tree is
- * much faster than hashing it, so {@link TreeDigests} hashes only the files whose stamps it has not seen before.
- */
+/** The files of the user's tree, each with a stamp that every edit changes: {@code INODE:SIZE:CTIME}. */
 public final class TreeListing {
-    /** A file that has changed within this many seconds gets a stamp that never matches again; see {@link #runFind}. */
+    /** A file changed within this time gets a stamp that never matches again. */
     private static final int RECENT_SECONDS = 2;
 
     private static final Duration FIND_TIMEOUT = Duration.ofMinutes(30);
 
     private final Path tree;
 
-    /** The output of {@link #runFind}. */
     private final String listing;
 
     private final String digest;
 
-    /** The cached result of {@link #sourceStamps()}. */
     private @Nullable Map<String, String> sourceStamps;
 
-    /**
-     * Lists a tree.
-     *
-     * @param scratch a directory for temporary files
-     * @throws IOException if the top directory of the tree cannot be read
-     */
+    /** @throws IOException if the top directory of the tree cannot be read */
     public TreeListing(Path tree, Path scratch) throws IOException {
         this.tree = tree;
         this.listing = runFind(tree, scratch);
         this.digest = Digest.of(listing);
     }
 
-    /**
-     * Lists the files of a tree with find. The result has {@code STAMP\0PATH\0} for each file. The directory {@code
-     * scratch} is for temporary files.
-     */
+    /** Returns {@code STAMP\0PATH\0} for each file. */
     private static String runFind(Path tree, Path scratch) throws IOException {
         List<String> command = new ArrayList<>(List.of("find", "-H"));
         // Search only those entries of the top directory that belong to the kernel, and not patches or reports.
@@ -68,11 +55,9 @@ public final class TreeListing {
         }
         // Do not enter hidden directories, or those of generated headers.
         String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
-        // For each file or link, print INODE:SIZE:CTIME.
         String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
-        // A file that has just changed could change again within the same tick of the file system's clock. Its stamp
-        // would then miss the second change. So append a random suffix to the stamp of such a file, which makes the
-        // next run hash the file again. In find's syntax, "! A -o B" means "if A, then do B".
+        // A file that has just changed could change again within the same tick of the clock, so its stamp gets a random
+        // suffix. In find's syntax, "! A -o B" means "if A, then do B".
         long recent = Instant.now().getEpochSecond() - RECENT_SECONDS;
         String markRecent = "( ! -newerct @" + recent + " -o -printf :" + UUID.randomUUID() + " )";
         String printPath = "-printf \\0%p\\0";
@@ -85,12 +70,12 @@ public final class TreeListing {
         return result.out();
     }
 
-    /** Returns a digest of all paths and stamps. It differs in each listing that has a very recently changed file. */
+    /** Differs in each listing that has a very recently changed file. */
     public String digest() {
         return digest;
     }
 
-    /** Returns the stamp of each source file, by path. Build products and files that arm64 never needs are left out. */
+    /** Leaves out build products, and files that arm64 never needs. */
     Map<String, String> sourceStamps() {
         if (sourceStamps != null) {
             return sourceStamps;
@@ -110,10 +95,7 @@ public final class TreeListing {
         return sources;
     }
 
-    /**
-     * Whether a file of the tree still has the stamp that the listing gave it. Always false for a file that had only
-     * just been changed when it was listed, since its stamp got a random suffix.
-     */
+    /** Always false for a file that had only just changed when it was listed, since its stamp got a random suffix. */
     public boolean hasListedStamp(String path) {
         try {
             Map<String, Object> stat =

@@ -10,15 +10,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Reads single files of one version of the kernel. A version is the user's tree plus an {@link Overlay}, which holds
- * the files in which the version differs from that tree.
- */
+/** Reads single files of the user's tree plus an {@link Overlay}. */
 public final class VersionFiles {
     private VersionFiles() {}
 
     /**
-     * Returns a file of the overlay, or else of the tree as it is now. A missing file has the kind {@code DELETED}.
+     * A missing file has the kind {@code DELETED}.
      *
      * @throws IOException if the file cannot be read
      * @throws BadInput for a symbolic link that leaves the tree
@@ -32,8 +29,8 @@ public final class VersionFiles {
         if (Files.isSymbolicLink(file)) {
             Path parent = Directories.parent(file);
             Path target = parent.resolve(Files.readSymbolicLink(file)).normalize();
-            // Refuse a link that leaves the tree. Only files in the tree are hashed for a kernel's cache key, so an
-            // edit of the link's target would go unnoticed.
+            // Only files in the tree are hashed for the cache key, so an edit of a target outside it would go
+            // unnoticed.
             if (!target.startsWith(tree) && Files.exists(file)) {
                 throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }
@@ -53,10 +50,7 @@ public final class VersionFiles {
         return regularFile.toFile().canExecute() ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE;
     }
 
-    /**
-     * Returns a file's digest. It is a letter for the kind of file (F for a regular file, E for an executable, S for a
-     * symbolic link), followed by a hash of the contents.
-     */
+    /** A letter for the kind of file (F, E for an executable, S for a link), and a hash of the contents. */
     public static String digestOfFile(Overlay.Entry entry) {
         return entry.kind().name().charAt(0) + Digest.of(entry.text().getBytes(ISO_8859_1));
     }

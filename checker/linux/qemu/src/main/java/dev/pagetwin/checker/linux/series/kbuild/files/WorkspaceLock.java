@@ -9,22 +9,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Lets only one build at a time change a workspace, among all threads and processes that share the cache.
- *
- * @param locksDirectory has one lock file for each workspace
- */
+/** Lets only one build at a time change a workspace, among all threads and processes that share the cache. */
 public record WorkspaceLock(Path locksDirectory) {
     /**
-     * The workspace lock files that a thread of this process has open. A file lock belongs to the whole process, and
-     * closing any channel to the file releases it. A second thread that opened and closed the file would thus release
-     * the first thread's lock. So a thread may open a lock file only after it has added the path to this set.
+     * A thread may open a lock file only after adding it here: a file lock belongs to the whole process, and closing
+     * any channel to the file releases it.
      */
     private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
     /**
-     * Takes a workspace's lock, and calls {@code work.fill} with the workspace. Returns false without waiting if
-     * another thread or process holds the lock.
+     * Returns false without waiting if another thread or process holds the lock.
      *
      * @throws IOException if the lock file cannot be opened, or the work fails
      */

@@ -13,20 +13,13 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Finds the headers that belong to a user's C file. They are copied along with the file when it is compiled. With
- * {@code --watch}, an edit of one of them also runs the program again.
- */
+/** Finds the headers that belong to a user's C file. */
 public final class LocalHeaders {
-    /** An {@code #include "..."} of a header with a relative path. Group 1 is the path. */
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
 
     private LocalHeaders() {}
 
-    /**
-     * Returns the headers that a user's C file may need, as absolute paths. The search starts from the C file and all
-     * headers in its directory, and follows {@code #include "..."} lines recursively.
-     */
+    /** Returns absolute paths: the headers beside the file, and all that they or the file include with quotes. */
     public static Set<Path> headersOf(Path source) {
         Path file = source.toAbsolutePath().normalize();
         Set<Path> headers = new TreeSet<>(headersBeside(file));
@@ -42,10 +35,8 @@ public final class LocalHeaders {
         return headers;
     }
 
-    /** Returns the readable headers in the directory of a source file. */
     private static List<Path> headersBeside(Path source) {
         String[] names = Directories.parent(source).toFile().list((_, name) -> name.endsWith(".h"));
-        // list() returns null if the directory cannot be read.
         return names == null
                 ? List.of()
                 : Stream.of(names)
@@ -55,7 +46,6 @@ public final class LocalHeaders {
                         .toList();
     }
 
-    /** Returns the existing headers that a file includes with quotes. */
     private static List<Path> includedBy(Path file) {
         try {
             return INCLUDE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))

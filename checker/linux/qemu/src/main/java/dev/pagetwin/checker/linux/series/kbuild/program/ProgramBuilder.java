@@ -20,36 +20,17 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles a {@link UserProgram} for arm64, and packs it into a cpio archive for the guest (the virtual machine that
- * runs the kernel under test). There are three cases:
- *
- * <ul>
- *   <li>A binary is packed as it is, with the shared libraries that it needs.
- *   <li>A user's C files are copied to a work directory and compiled there.
- *   <li>A kernel selftest is compiled in a copy of the parts of the tree that selftests need.
- * </ul>
- *
- * <p>{@link ProgramCompiler} does the compiling. No built kernel is needed, so an error in the program shows before the
- * long kernel build.
- *
- * @param setup provides the cross-compiler, the libc and the cache
- * @param linux the kernel tree under test, or null if there is none
- * @param version the files in which the kernel, with or without the patch series, differs from that tree. They are read
- *     in place of the files on disk
+ * Compiles a {@link UserProgram}, and packs it into a cpio archive for the guest. No built kernel is needed, so an
+ * error in the program shows before the long kernel build.
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
 
-    /**
-     * Returns a cpio archive with the program, its libraries and its command line.
-     *
-     * @throws BadInput with the compiler's error, or if a file or a library is missing
-     */
+    /** @throws BadInput with the compiler's error, or if a file or a library is missing */
     public byte[] build(UserProgram program) {
         // If the host has mke2fs, the archive starts with the disk image for the program's working directory.
         Cpio archive = setup.newArchiveWithWorkDisk().directory("bin").directory("lib");
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache cache = new BuildCache(setup.cache().root())) {
-            // Get a place for temporary directories, in the cache's TRASH area. The lease protects it from eviction.
             Path scratch = cache.lease(BuildCache.Kind.TRASH, "programs");
             boolean isSelftest = program.tree() != null;
             boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");
@@ -76,8 +57,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Copies a guest's initramfs into the directory {@code to}, appends the archive of {@link #build}, and returns the
-     * new file. Linux unpacks concatenated archives one after the other.
+     * Appends {@code archive} to a copy of the guest's initramfs. Linux unpacks concatenated archives one after the
+     * other.
      *
      * @throws IOException if the file cannot be written
      */

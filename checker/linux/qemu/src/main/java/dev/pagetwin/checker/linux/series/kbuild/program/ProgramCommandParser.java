@@ -15,48 +15,33 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses the command with which a user names a {@link UserProgram}, such as {@code DEBUG=1 main.c util.c --fast}. The
- * command has optional environment variables, a file, optionally more C files, and then the arguments. The first bytes
- * and the path of the file tell whether it is a binary, a kernel selftest or a C file.
- *
- * <p>Instead of a program, the user may name a <i>litmus test</i>, a text file in pagetwin's own test language. If this
- * parser does not recognise a file, it assumes a litmus test, and leaves it to the caller.
+ * Parses a command such as {@code DEBUG=1 main.c util.c --fast}. A file of no known kind is left to the caller, as a
+ * litmus test.
  */
 final class ProgramCommandParser {
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
 
-    /** A word that sets an environment variable. */
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
 
-    /**
-     * The names of files that are refused: sources in other languages, headers and object files. Without this list they
-     * would be taken for litmus tests.
-     */
+    /** Refused, since they would otherwise be taken for litmus tests. */
     private static final Pattern OTHER_SOURCE =
             Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
 
-    /** The first four bytes of an ELF file. */
     private static final String ELF_MAGIC = "\177ELF";
 
-    /** How much of a file is read to recognise its type. */
     private static final int HEADER_BYTES = 4096;
 
     /** The offset of {@code e_machine} in an ELF header. */
     private static final int MACHINE_OFFSET = 18;
 
-    /** {@code EM_AARCH64}, the value of {@code e_machine} for arm64. Only its low byte is compared. */
+    /** {@code EM_AARCH64}. Only the low byte of {@code e_machine} is compared. */
     private static final char AARCH64 = 183;
 
-    /** The longest command that a user may give: half of what the virtual machine that runs it can accept. */
+    /** Half of what the guest can accept. */
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
     private ProgramCommandParser() {}
 
-    /**
-     * Parses a command. Returns empty if its file is of no known kind, and so may be a litmus test.
-     *
-     * @param treeUnderTest the user's kernel tree, or null if there is none
-     */
     static Optional<UserProgram> parse(String text, @Nullable Path treeUnderTest) {
         List<String> words = commandWords(text);
         List<String> environment = leadingVariables(words);
@@ -65,7 +50,6 @@ final class ProgramCommandParser {
                         environment, program.file(), program.moreSources(), program.arguments(), program.tree()));
     }
 
-    /** Returns the program files that a command names, without checking that they exist. */
     static List<Path> filesIn(String text) {
         List<String> words = commandWords(text);
         return leadingFiles(words.subList(leadingVariables(words).size(), words.size()));
@@ -82,10 +66,7 @@ final class ProgramCommandParser {
         return words;
     }
 
-    /**
-     * Returns the {@code NAME=VALUE} words that start a command. A word that names an existing file is not taken for a
-     * variable, even if it contains "=". The last word is never a variable, since a command needs a program.
-     */
+    /** An existing file is never a variable, nor is the last word, since a command needs a program. */
     private static List<String> leadingVariables(List<String> words) {
         return words.stream()
                 .limit(words.size() - 1)
@@ -93,9 +74,6 @@ final class ProgramCommandParser {
                 .toList();
     }
 
-    /**
-     * Parses a command without its variables. The file's first bytes and its path decide what kind of program it is.
-     */
     private static Optional<UserProgram> parseWithoutVariables(List<String> words, @Nullable Path treeUnderTest) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
@@ -120,11 +98,9 @@ final class ProgramCommandParser {
                     file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
         }
         if (!fullPath.endsWith(".c")) {
-            // The caller will try to read the file as a litmus test.
             return Optional.empty();
         }
-        // pagetwin can write a failure out as a C program, a reproducer. That program runs only as init, and says so
-        // in its first comment.
+        // A reproducer that runs only as init says so in its first comment.
         if (firstBytes.contains(UserProgram.ONLY_AS_INIT)) {
             throw new BadInput(
                     file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
@@ -139,10 +115,6 @@ final class ProgramCommandParser {
         }
     }
 
-    /**
-     * Returns the selftest that a file names. For example, {@code /linux/tools/testing/selftests/mm/cow} gives the tree
-     * {@code /linux} and the source {@code tools/testing/selftests/mm/cow.c}.
-     */
     private static UserProgram ofSelftest(Path file, String fullPath, List<String> arguments) {
         int selftestsStart = fullPath.lastIndexOf("/" + UserProgram.SELFTESTS) + 1;
         // A selftest may be named by its binary, which has the name of its C file without the suffix.
@@ -152,7 +124,6 @@ final class ProgramCommandParser {
         return new UserProgram(source, arguments, tree);
     }
 
-    /** Parses a command that starts with one or more C files. */
     private static UserProgram ofSources(List<String> words) {
         List<Path> sources = leadingFiles(words);
         for (Path source : sources) {
@@ -168,7 +139,6 @@ final class ProgramCommandParser {
                 /* tree= */ null);
     }
 
-    /** The first word of a command, and the C files that follow it. */
     private static List<Path> leadingFiles(List<String> words) {
         Stream<String> moreSources = words.stream().skip(1).takeWhile(word -> word.endsWith(".c"));
         return Stream.concat(Stream.of(words.get(0)), moreSources)
@@ -176,10 +146,7 @@ final class ProgramCommandParser {
                 .toList();
     }
 
-    /**
-     * Returns the first bytes of a readable regular file, one character for each byte, or else an empty string. A pipe
-     * is not read, since that would consume its contents.
-     */
+    /** Empty unless the file is readable and regular: reading a pipe would consume its contents. */
     private static String readFirstBytes(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
             return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);

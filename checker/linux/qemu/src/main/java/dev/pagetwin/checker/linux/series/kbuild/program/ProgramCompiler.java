@@ -23,12 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Compiles a user's C files or a kernel selftest for arm64, for {@link ProgramBuilder}. The sources are copied to a
- * work directory, where the script {@code user-program.sh} compiles them in a sandbox. If the user has given a kernel
- * tree, the program is compiled against that tree's UAPI headers.
- *
- * @param setup provides the cross-compiler and the libc
- * @param copier reads the kernel tree, with or without the patch series
+ * Compiles a user's C files or a selftest with {@code user-program.sh}, in a sandbox, against the tree's UAPI headers.
  */
 record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     /** The paths that {@code make headers} needs. The installed headers are cached until one of these files changes. */
@@ -36,36 +31,29 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
             "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
                     + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
 
-    /** The paths that are copied to build a selftest. */
     private static final String PATHS_FOR_SELFTESTS = UserProgram.SELFTESTS
             + " tools/arch tools/build tools/include tools/lib tools/scripts scripts include lib mm arch/arm64/include arch/arm64/tools";
 
-    /** The selftest headers that are copied for a user's C files. */
     private static final String PATHS_FOR_C_FILES =
             UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
 
-    /** An error of the compiler or the linker. */
     private static final Pattern ERROR = Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find");
 
-    /** The most lines of compiler output that are shown. */
     private static final int MAX_ERROR_LINES = 20;
 
     /**
-     * The name of a resource, a C file that is linked with the user's C files. It prints a fault that raises SIGSEGV or
-     * SIGBUS, and makes stdout line-buffered, so that a crash loses no complete line.
+     * Linked with the user's C files. It prints a fault that raises SIGSEGV or SIGBUS, and makes stdout line-buffered,
+     * so that a crash loses no complete line.
      */
     private static final String RUNTIME = "user-runtime.c";
 
-    /** The time limit for one step of the script. */
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(15);
 
-    /** What one run of the script does. */
     private enum ScriptStep {
         INSTALL_HEADERS("headers"),
         COMPILE_SELFTEST("selftest"),
         COMPILE_C_FILES("file");
 
-        /** The argument that selects the step. */
         private final String argument;
 
         ScriptStep(String argument) {
@@ -73,11 +61,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         }
     }
 
-    /**
-     * Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary.
-     *
-     * @param cache keeps the installed UAPI headers between runs
-     */
     byte[] compile(UserProgram program, BuildCache cache, Path work) throws IOException {
         progress.at("compiling " + program.name(), /* steps= */ 0, /* max= */ 0);
         Path selftestTree = program.tree();
@@ -87,7 +70,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return Files.readAllBytes(binary);
     }
 
-    /** Compiles a user's C files, and returns the path of the binary. */
     private Path compileCFiles(UserProgram program, BuildCache cache, Path work) throws IOException {
         List<String> files = copySources(program, work.resolve("program"));
         Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
@@ -101,10 +83,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return runStep(work, installedHeaders(treeUnderTest, cache), ScriptStep.COMPILE_C_FILES, files);
     }
 
-    /**
-     * Compiles a selftest, and returns the path of the binary. The UAPI headers come from the tree under test or, if
-     * there is none, from the selftest's own tree.
-     */
+    /** The UAPI headers come from the tree under test or, if there is none, from the selftest's own tree. */
     private Path compileSelftest(String file, Path selftestTree, BuildCache cache, Path work) throws IOException {
         boolean isProgram = Files.isDirectory(selftestTree)
                 && UserProgram.hasMain(file, copier.read(selftestTree, file).text());
@@ -118,8 +97,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     }
 
     /**
-     * Copies a user's C files and their headers, and keeps their relative positions so that includes still work.
-     * Returns the paths of the C files, relative to {@code to}.
+     * Keeps the relative positions, so that includes still work. Returns the C files' paths, relative to {@code to}.
      */
     private static List<String> copySources(UserProgram program, Path to) throws IOException {
         List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
@@ -137,7 +115,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return sources.stream().map(root::relativize).map(Path::toString).toList();
     }
 
-    /** Returns the deepest directory, at or above {@code start}, that contains all files. */
     private static Path commonAncestor(Path start, Set<Path> files) {
         Path ancestor = start;
         for (Path file : files) {
@@ -148,14 +125,12 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return ancestor;
     }
 
-    /** Returns the directory with a tree's UAPI headers. It runs {@code make headers}, unless the result is cached. */
     private Path installedHeaders(Path tree, BuildCache cache) throws IOException {
         // The cache key covers everything that affects the headers: the script, and each source file with its content.
         StringBuilder key = new StringBuilder(script());
         for (String path : copier.listSources(tree, PATHS_FOR_HEADERS)) {
             key.append(Digest.of(path, copier.read(tree, path).toString()));
         }
-        // The cache entry for this key, which may not exist yet. The lease protects it from eviction.
         Path headers = cache.leaseResultFile(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
             Directories.withTemporary(Directories.parent(headers), work -> installHeaders(tree, work, headers));
@@ -163,7 +138,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return headers;
     }
 
-    /** Runs {@code make headers} in the directory {@code work}, and moves the result to {@code headers}. */
     private void installHeaders(Path tree, Path work, Path headers) throws IOException {
         copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
         List<String> labelForErrors = List.of("make headers");
@@ -176,12 +150,9 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     }
 
     /**
-     * Runs one step of user-program.sh in the sandbox, and returns the file or directory that it made. A symbolic link
-     * is refused as a result, since it could lead out of the sandbox.
+     * Refuses a symbolic link as the result, since it could lead out of the sandbox. For {@code INSTALL_HEADERS},
+     * {@code files} is only a label for errors.
      *
-     * @param headers the directory of the installed UAPI headers
-     * @param files the C files to compile. {@code INSTALL_HEADERS} compiles no files, and gets only a label for its
-     *     error message here
      * @throws BadInput with the compiler's errors
      */
     private Path runStep(Path work, Path headers, ScriptStep step, List<String> files) {
@@ -192,7 +163,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
                 step == ScriptStep.INSTALL_HEADERS ? "installing the headers" : "compiling " + fileNames,
                 /* steps= */ 0,
                 /* max= */ 0);
-        // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).withReadable(libc, headers).withWritable(work);
         // The second "sh" is the script's $0, and its arguments follow.
@@ -218,7 +188,6 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         return !Files.isSymbolicLink(path) && (Files.isRegularFile(path) || Files.isDirectory(path));
     }
 
-    /** Returns an error with the compiler's error lines or, if none is recognised, the start of its output. */
     private static BadInput compileError(String heading, List<String> lines) {
         List<String> errors = lines.stream().filter(ERROR.asPredicate()).toList();
         List<String> shown = errors.isEmpty() ? lines : errors;

@@ -13,26 +13,18 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Adds the shared libraries that a user's binary needs to the cpio archive that carries the binary into the virtual
- * machine. A library is taken from the binary's directory, or else from the arm64 libc that pagetwin has downloaded.
- */
+/** Adds a binary's shared libraries to the guest's archive, from its directory or else from the downloaded libc. */
 final class SharedLibraries {
-    /**
-     * A library or the dynamic loader in the output of readelf, as in {@code Shared library: [libc.so.6]} or
-     * {@code interpreter: /lib/ld-linux-aarch64.so.1]}. Group 1 is the file name.
-     */
+    /** Matches readelf's {@code Shared library: [libc.so.6]} and {@code interpreter: /lib/ld-linux-aarch64.so.1]}. */
     private static final Pattern NEEDED_LIBRARY =
             Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
 
     private final Setup setup;
 
-    /** The user's binary. */
     private final Path program;
 
     private final Cpio archive;
 
-    /** The names of the libraries that the archive already has. */
     private final Set<String> added = new HashSet<>();
 
     SharedLibraries(Setup setup, Path program, Cpio archive) {
@@ -41,10 +33,6 @@ final class SharedLibraries {
         this.archive = archive;
     }
 
-    /**
-     * Adds the libraries that an ELF object needs, and recursively their libraries. The object is the binary itself, or
-     * one of its libraries.
-     */
     void addNeededBy(Path object) throws IOException {
         // Print the dynamic section (-d) and the program headers (-l), in wide lines (-W).
         Subprocess.Result headers =

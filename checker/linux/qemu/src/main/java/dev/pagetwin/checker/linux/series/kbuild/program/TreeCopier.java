@@ -16,18 +16,10 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The files of {@code version} take
- * the place of those on disk.
- *
- * @param treeUnderTest the kernel tree under test, or null if there is none
- * @param version the files in which the kernel, with or without the patch series, differs from the tree under test
+ * Copies parts of a kernel tree. In the tree under test, the files of {@code version} take the place of those on disk.
  */
 record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
-    /**
-     * Copies parts of a tree to {@code work/src}.
-     *
-     * @param paths the files and directories to copy, relative to the tree and separated by spaces
-     */
+    /** Copies {@code paths}, which are separated by spaces, to {@code work/src}. */
     void copyFromTree(Path tree, String paths, Path work) throws IOException {
         for (String path : listSources(tree, paths)) {
             Overlay.Entry entry = read(tree, path);
@@ -40,11 +32,8 @@ record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
     }
 
     /**
-     * Lists the source files at or below {@code paths}, which are separated by spaces.
-     *
-     * <p>The result is sorted in reverse, so that {@code a/b} comes before {@code a}. The order matters if a patch
-     * makes {@code a} a symbolic link to a place outside the work directory. If {@link #copyFromTree} created that link
-     * first, it would then write {@code a/b} through the link.
+     * Sorted in reverse, so that {@code a/b} comes before {@code a}. A patch may make {@code a} a symbolic link out of
+     * the work directory, and {@link #copyFromTree} must not write {@code a/b} through it.
      */
     Set<String> listSources(Path tree, String paths) throws IOException {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
@@ -60,20 +49,15 @@ record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
             }
         }
         Set<String> sources = new LinkedHashSet<>(found);
-        // Leave out the files that an earlier build in the tree has generated.
         sources.removeIf(path -> SourceFilter.isGenerated(path, found::contains));
         return sources;
     }
 
-    /** Returns a file of a tree. For the tree under test, {@code version} overrides the disk. */
     Overlay.Entry read(Path tree, String path) throws IOException {
         return VersionFiles.read(tree.toAbsolutePath().normalize(), changesTo(tree), path);
     }
 
-    /**
-     * Returns {@code version} if {@code tree} is the tree under test. A selftest may come from another tree, which
-     * gets no changes.
-     */
+    /** A selftest may come from another tree, which gets no changes. */
     private Overlay changesTo(Path tree) throws IOException {
         return treeUnderTest != null && Files.isSameFile(treeUnderTest, tree) ? version : Overlay.NONE;
     }

@@ -9,13 +9,10 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A program to run in the virtual machine under test: an arm64 binary, one or more C files, or a kernel selftest. The
- * user names the program with a command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads.
- * {@link ProgramBuilder} compiles the program.
+ * A program to run in the guest: an arm64 binary, one or more C files, or a kernel selftest.
  *
  * @param environment its environment variables, each as {@code NAME=VALUE}
  * @param file the C file or binary; for a selftest, its C file relative to the tree
- * @param moreSources the further C files of the program
  * @param tree the kernel tree that has the selftest; null for a C file or a binary
  */
 public record UserProgram(
@@ -24,30 +21,22 @@ public record UserProgram(
         List<Path> moreSources,
         List<String> arguments,
         @Nullable Path tree) {
-    /**
-     * pagetwin can write a failure out as a C program that reproduces it. Some of these programs must run as init, and
-     * so cannot be a {@code UserProgram}. They have this sentence in their first comment.
-     */
+    /** In the first comment of a reproducer that must run as init, and so cannot be a {@code UserProgram}. */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
-    /** The directory of the selftests in a kernel tree. */
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     /** A main function, or the macro of the selftests that defines one. */
     private static final Pattern MAIN = Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN");
 
-    /** A program of one file. */
     public UserProgram(Path file, List<String> arguments, @Nullable Path tree) {
         this(List.of(), file, List.of(), arguments, tree);
     }
 
     /**
-     * Parses a command: optional {@code NAME=VALUE} words, a file, optionally more C files, and then the arguments, all
-     * separated by spaces. Returns empty if the file is not a program. The caller then tries to read it as a litmus
-     * test, a text file in pagetwin's own test language.
+     * Parses a command such as {@code DEBUG=1 main.c util.c --fast}. Empty if the file is not a program. A selftest in
+     * the tree {@code linux} need not exist yet, since the series may add it.
      *
-     * @param linux the kernel tree under test, given with {@code --tree}, or null. A selftest in that tree need not
-     *     exist yet, since the patch series may add it.
      * @throws BadInput for a command that is too long, a missing C file, or a file that cannot run in the guest, such
      *     as a script or a binary for another machine
      */
@@ -56,8 +45,7 @@ public record UserProgram(
     }
 
     /**
-     * Returns the program files that a command names, without its variables and arguments. Unlike {@link #parse}, this
-     * does not check that the files exist or are programs.
+     * Unlike {@link #parse}, this does not check that the files exist or are programs.
      *
      * @throws BadInput if the command is too long
      */
@@ -70,7 +58,6 @@ public record UserProgram(
         return path.endsWith(".c") && MAIN.matcher(text).find();
     }
 
-    /** Returns the program's variables, name and arguments, for reports. */
     public String name() {
         StringJoiner name = new StringJoiner(" ");
         environment.forEach(name::add);
