@@ -13,23 +13,17 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * One of the lists that {@code pagetwin list} or {@code pagetwin linux list} prints, such as the list of operations. A
- * catalog holds both forms of its list, and {@link #print} chooses between them. {@link ModelCatalogs} builds most of
- * the lists of {@code pagetwin list}.
+ * A list that {@code pagetwin list} or {@code pagetwin linux list} prints.
  *
- * @param lines the text form, usually a heading and indented paragraphs for each item
  * @param json the form for {@code --json}: for each item, a record whose components become the keys
  */
 public record Catalog(List<String> lines, List<? extends Object> json) {
     /**
-     * A rule that pagetwin checks, in the model or on real kernels. {@code pagetwin list invariants} lists the model's.
+     * A rule that pagetwin checks, in the model or on real kernels.
      *
      * @param kind "invariant" (checked after a step), "monitor" (checked during a step) or "progress" (liveness)
-     * @param sentence what the property demands
-     * @param onKernels whether and how real kernels are checked for this property too
      */
     public record Property(String name, String kind, String sentence, KernelCheck onKernels) {
-        /** Returns the specification's invariants, monitors and progress properties. */
         public static List<Property> all() {
             List<Property> properties = new ArrayList<>();
             Invariants.ALL.forEach(invariant -> properties.add(
@@ -43,10 +37,6 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
             return properties;
         }
 
-        /**
-         * The property as a heading and paragraphs. A property that stands for a hardware rule has a rationale, which
-         * says what harm a violation does and where the rule comes from. Other properties have none.
-         */
         public List<String> lines() {
             List<String> lines = new ArrayList<>(List.of(name + " (" + kind + ")", sentence));
             Rationale rationale = HardwareRules.rationale(name);
@@ -60,7 +50,6 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
             return lines;
         }
 
-        /** The property for {@code --json}. */
         public Record json() {
             Rationale rationale = HardwareRules.rationale(name);
             return new PropertyJson(
@@ -72,7 +61,6 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    /** Prints this list as a command's result. */
     public void print(Command command, boolean asJson) {
         if (asJson) {
             command.printJson(json);
@@ -81,12 +69,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    /**
-     * Builds a catalog of any items.
-     *
-     * @param text gives an item's heading, followed by its paragraphs, which are then wrapped and indented
-     * @param json gives an item's record for {@code --json}
-     */
+    /** @param text gives an item's heading, followed by its paragraphs, which are then wrapped and indented */
     public static <T> Catalog ofItems(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {

@@ -22,18 +22,14 @@ import dev.pagetwin.checker.model.twin.Run;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Displays a counterexample, which is a list of steps that ends in a failure, for the command {@code show}.
- *
- * <p>A counterexample does not hold the state after each step. To show those states, this class replays the steps on
- * the <em>design</em>, which is the implementation under test. If that design is not available, for example because it
- * is another user's class, pagetwin's own implementation (the <em>reference</em>) stands in for it.
+ * Displays a counterexample for {@code show}. The file holds no states, so the steps are replayed on the design, or on
+ * the reference if the design is not available.
  */
 final class CexShow {
     private final ShowOutput output;
     private final CexFile file;
     private final Counterexample cex;
 
-    /** Null if the design is not available. */
     private final @Nullable Design design;
 
     CexShow(ShowOutput output, CexFile file, @Nullable Design design) {
@@ -43,7 +39,6 @@ final class CexShow {
         this.design = design;
     }
 
-    /** Writes the requested files, or prints the counterexample. The HTML page quotes {@code replayCommand}. */
     void show(String replayCommand) {
         if (output.itf() != null) {
             CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLargeToExport(cex));
@@ -62,7 +57,6 @@ final class CexShow {
         }
     }
 
-    /** Replays the steps, and records the states. */
     private RecordedRun replay() {
         if (design == null) {
             return FailureResults.recordOnReference(cex);
@@ -73,7 +67,7 @@ final class CexShow {
         return recording;
     }
 
-    /** Returns a recording that starts at boot. The given recording may hold only the end of a long run. */
+    /** The given recording may hold only the end of a long run. */
     private RecordedRun withAllStates(RecordedRun recording) {
         if (recording.firstRecordedStep() == 0) {
             return recording;
@@ -81,7 +75,6 @@ final class CexShow {
         if (design != null) {
             return RecordedRun.of(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        // Take the states from the reference, and the failure (the divergence) from the file.
         return RecordedRun.of(cex.bounds(), Designs.reference(), cex.compare(), cex.ops())
                 .withDivergence(cex.divergence());
     }

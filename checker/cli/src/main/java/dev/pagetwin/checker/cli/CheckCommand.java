@@ -29,14 +29,6 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * {@code pagetwin check}: tests an implementation against the specification, with random steps. The implementation
- * under test is called the <em>design</em>. It is a user's class or a built-in design. The default is pagetwin's own
- * implementation, the <em>reference</em>.
- *
- * <p>This class only turns the options into a call of {@link DesignTarget#check}. With {@code --watch},
- * {@link DesignWatch} repeats that call each time the user saves the design.
- */
 @CommandLine.Command(
         name = "check",
         header = "Test the implementation or a design with random steps.",
@@ -52,17 +44,14 @@ import picocli.CommandLine.Option;
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar"
         })
 final class CheckCommand extends Command {
-    /** The options that choose the search engine and configure Spark. */
     private static final String[] CLUSTER_OPTIONS = {"--engine", "--master", "--shards", "--conf"};
 
-    /** How long to search. */
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
 
     @Mixin
     private SeedOptions seedOptions = new SeedOptions();
 
-    /** The presets to test. A preset is a size of the model, with the operations that may run in it. */
     @Mixin
     private PresetOptions presets = new PresetOptions();
 
@@ -73,7 +62,6 @@ final class CheckCommand extends Command {
             description = "Search threads; results do not depend on them. Default: one per CPU.")
     private @Nullable Integer threads;
 
-    /** {@code --design} and {@code --classpath}. This object also compiles and loads the design that they name. */
     @Mixin
     private DesignOptions designOptions = new DesignOptions();
 
@@ -82,7 +70,6 @@ final class CheckCommand extends Command {
             description = "Check the design again at each save, until Ctrl-C. The last failure is replayed first.")
     private boolean watch;
 
-    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
@@ -101,11 +88,9 @@ final class CheckCommand extends Command {
     @Option(names = "--verbose", description = "Print all that was tested, with coverage tables.")
     private boolean verbose;
 
-    /** Whether the search runs in this JVM or on a Spark cluster. */
     @Mixin
     private ShardOptions clusterOptions = new ShardOptions();
 
-    /** The options for report files, such as {@code --html}. */
     @Mixin
     private Reports reports = new Reports();
 
@@ -118,7 +103,6 @@ final class CheckCommand extends Command {
         return watch ? checkAtEachSave() : runAndReport(this::compileAndSearch);
     }
 
-    /** Runs the work, prints its result, writes the report files, and returns the exit code. */
     private int runAndReport(Function<RunContext, RunResult> work) {
         return reports.run(this, budgetOptions.budget(), seedOptions.seed(), threads, out, work);
     }
@@ -129,7 +113,6 @@ final class CheckCommand extends Command {
         return search(designOptions, context);
     }
 
-    /** Loads the design, and searches for a failure with random steps. */
     private RunResult search(DesignOptions compiledDesign, RunContext context) {
         try (@Nullable SearchCluster clusterOrNull = clusterOptions.connect()) {
             // Null means the reference.
@@ -141,7 +124,6 @@ final class CheckCommand extends Command {
         }
     }
 
-    /** Implements {@code --watch}, and returns the exit code. */
     private int checkAtEachSave() {
         rejectOptions("with --watch", "--bisect");
         rejectOptions("with --watch", CLUSTER_OPTIONS);
@@ -156,10 +138,7 @@ final class CheckCommand extends Command {
         PresetSelection.expandNames("--preset", presets.names());
     }
 
-    /**
-     * Checks one saved version of the design. First replays the failure of the previous version, and searches only if
-     * that replay now passes, or fails in a way that {@code --baseline} accepts.
-     */
+    /** Searches only if the last failure now passes, or fails in a way that {@code --baseline} accepts. */
     private RunResult replayThenSearch(
             DesignOptions compiledDesign, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {

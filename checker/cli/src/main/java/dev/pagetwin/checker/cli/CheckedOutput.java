@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Standard output that remembers its first write error. A broken pipe is not an error; a full disk is. */
+/** Standard output that remembers its first write error. A broken pipe is not an error. */
 final class CheckedOutput extends OutputStream {
     private final OutputStream target;
     private @Nullable IOException firstError;
@@ -40,7 +40,6 @@ final class CheckedOutput extends OutputStream {
         target.flush();
     }
 
-    /** The write error, or null. */
     @Nullable
     String writeError() {
         IOException first = firstError;

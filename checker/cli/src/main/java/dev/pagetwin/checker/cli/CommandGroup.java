@@ -4,9 +4,8 @@ import dev.pagetwin.checker.cli.options.Command;
 import java.util.List;
 
 /**
- * A set of subcommands that another module adds under one word, such as {@code pagetwin linux ...}. {@link Commands}
- * finds the groups with {@code ServiceLoader}, so that this module does not depend on them. The implementing class is
- * itself the picocli command for that word.
+ * Subcommands that another module adds under one word, such as {@code linux}. The implementing class is the picocli
+ * command for that word. Loaded by {@code ServiceLoader}, so that this module does not depend on it.
  */
 public interface CommandGroup {
     /** The classes of the commands, in the order of the help. */

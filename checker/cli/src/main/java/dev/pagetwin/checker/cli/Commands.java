@@ -6,9 +6,8 @@ import java.util.List;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 
-/** Lists the subcommands of {@code pagetwin}, and builds the picocli parser for them. */
 public final class Commands {
-    /** All commands, in the order of the help. The commands for maintainers come last, and are hidden. */
+    /** In the order of the help. The commands for maintainers come last, and are hidden. */
     private static final List<Class<? extends Command>> ALL = List.of(
             CheckCommand.class,
             ExploreCommand.class,
@@ -24,10 +23,7 @@ public final class Commands {
 
     private Commands() {}
 
-    /**
-     * Builds the parser for a command line. Each subcommand costs start-up time, so if the arguments begin with the
-     * name of one of {@link #ALL}, other than {@code help} and {@code completion}, the parser gets only that command.
-     */
+    /** Each subcommand costs start-up time, so the parser gets only the one that the arguments name, if any. */
     public static CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root);
         List<String> words = List.of(args);
@@ -35,7 +31,6 @@ public final class Commands {
         if (foundRequestedCommand) {
             return parser;
         }
-        // Other modules may add groups of subcommands under one word, such as "linux" in "pagetwin linux check".
         for (CommandGroup group : ServiceLoader.load(CommandGroup.class, Commands.class.getClassLoader())) {
             CommandLine groupParser = new CommandLine(group);
             parser.addSubcommand(groupParser);
@@ -46,10 +41,7 @@ public final class Commands {
         return parser;
     }
 
-    /**
-     * If the first word names one of the commands, adds only that command and returns true. Otherwise adds all commands
-     * and returns false. {@code help} and {@code completion} also get all commands, since they describe the others.
-     */
+    /** Returns true if it adds only the named command. {@code help} and {@code completion} describe all, so get all. */
     private static boolean addCommands(
             CommandLine parent, List<Class<? extends Command>> commands, List<String> words) {
         List<Class<? extends Command>> requested = commands.stream()
@@ -59,7 +51,6 @@ public final class Commands {
         for (Class<? extends Command> commandClass : requested.isEmpty() ? commands : requested) {
             CommandLine parser = new CommandLine(commandClass);
             parent.addSubcommand(parser);
-            // Make the command's help list its options under headings.
             parser.<Command>getCommand().optionGroups().apply(parser);
         }
         return !requested.isEmpty();

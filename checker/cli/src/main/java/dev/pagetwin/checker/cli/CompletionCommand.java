@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
-/** {@code pagetwin completion}. */
 @CommandLine.Command(
         name = "completion",
         header = "Print the shell completion script.",

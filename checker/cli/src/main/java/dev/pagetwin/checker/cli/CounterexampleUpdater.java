@@ -14,22 +14,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Updates the counterexample files in the repository, for {@code pagetwin hunt --bless}. There is one file for each
- * seeded bug, which is a bug that is kept on purpose to test pagetwin. {@code hunt} searches for these bugs again, and
- * passes each counterexample that it finds to {@link #update}.
- *
- * <p>The <em>setup</em> of a counterexample is the size of the model (its bounds), and the way in which the
- * implementation is compared with the specification. The bounds are ignored if the presets differ. There are three
- * cases:
- * <ul>
- *   <li>The setup and the steps are the same. The file is regenerated, but keeps its hand-written description.
- *   <li>The setup differs, or the new counterexample is shorter. The new counterexample replaces the old.
- *   <li>Otherwise the file is left alone.
- * </ul>
+ * Updates the committed counterexamples for {@code hunt --bless}. A file with the same setup (bounds and comparison)
+ * and steps is regenerated, and keeps its hand-written description. It is replaced if the setup differs or the new one
+ * is shorter.
  */
 final class CounterexampleUpdater {
     private final Path directory;
-    /** The files that exist before the search. */
     private final Map<String, CexFile> committedByBugId = new LinkedHashMap<>();
 
     /** Reads the existing files, so that a malformed file is reported before the search starts. */
@@ -48,7 +38,7 @@ final class CounterexampleUpdater {
         return directory.resolve(bug.category()).resolve(bug.id() + Counterexamples.EXTENSION);
     }
 
-    /** Creates or updates the bug's file if necessary, and returns a few words that say what was done. */
+    /** Returns a few words on what was done. */
     String update(SeededBug bug, Counterexample found) {
         CexFile old = committedByBugId.get(bug.id());
         Counterexample written = old == null ? found : chooseReplacement(old.counterexample(), found);
@@ -75,11 +65,7 @@ final class CounterexampleUpdater {
             boolean replacesOld = isShorter || !sameSetup(old, found);
             return replacesOld ? found.withIdAndTitle(old.id(), old.title()) : null;
         }
-        // The steps are the same, so these parts of the old file are still true:
-        // - description and why: the hand-written explanation;
-        // - impact: the further steps after which a program notices the bug (unless the search has found these anew);
-        // - minimal: whether the steps are proved to be the fewest;
-        // - source: the search that first found the steps.
+        // The steps are the same, so the old description, impact, minimality and source still hold.
         return found.withIdAndTitle(old.id(), old.title())
                 .withDescription(old.description(), old.why())
                 .withImpact(found.impact() == null ? old.impact() : found.impact())
@@ -88,8 +74,7 @@ final class CounterexampleUpdater {
     }
 
     private static boolean sameSetup(Counterexample old, Counterexample found) {
-        // The bounds come from a preset, which is a named configuration of the model. If the bug is now searched for in
-        // another preset, the old file may keep its own bounds, so they are not compared.
+        // The bounds come from the preset, so they are not compared if the preset has changed.
         boolean presetHasChanged = !old.preset().equals(found.preset());
         boolean boundsAreAcceptable = presetHasChanged || old.bounds().equals(found.bounds());
         return boundsAreAcceptable && old.compare() == found.compare();

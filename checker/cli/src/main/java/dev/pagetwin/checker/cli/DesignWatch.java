@@ -17,18 +17,12 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Implements {@code check --watch}, which checks the user's design (the Java implementation under test) again at each
- * save, until Ctrl-C. One such check is a {@link WatchRound}. This class runs a round, reports its result, cleans up,
- * and waits for the next save.
- *
- * <p>All rounds run in the same JVM, so that later rounds profit from the JIT compiler. The only state that a round
- * passes on is its failure. The next round replays that failure first, to show quickly whether it is fixed.
+ * Implements {@code check --watch}. All rounds share a JVM, to profit from the JIT compiler. A round passes on only its
+ * failure, which the next replays first, to show quickly whether it is fixed.
  */
 final class DesignWatch {
-    /** Reports the result of a round, as {@code check} does without {@code --watch}. */
     @FunctionalInterface
     interface Reporter {
-        /** Runs the work, prints its result, writes the report files, and returns the exit code. */
         int runAndReport(Function<RunContext, RunResult> work);
     }
 
@@ -37,10 +31,8 @@ final class DesignWatch {
     private final WatchRound.Check check;
     private final Reporter reporter;
 
-    /** The counterexample that the last completed check has found, or null if it has found none. */
     private @Nullable Counterexample lastFailure;
 
-    /** The exit code of the last round that was not cancelled. */
     private int exitCode = ExitCode.INCONCLUSIVE;
 
     DesignWatch(Command command, DesignOptions designOptions, WatchRound.Check check, Reporter reporter) {
@@ -50,7 +42,7 @@ final class DesignWatch {
         this.reporter = reporter;
     }
 
-    /** Watches until Ctrl-C. Returns the exit code of the last finished round, or INCONCLUSIVE if none has finished. */
+    /** Returns the exit code of the last finished round, or INCONCLUSIVE if none has finished. */
     int watchUntilStopped() {
         command.stopGracefullyOnSignal();
         // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
@@ -67,20 +59,15 @@ final class DesignWatch {
                 return exitCode;
             }
             printLine("");
-            // Prints, for example, "watch: MyTags.java and 2 more changed".
             printLine("watch: " + Phrases.first(/* limit= */ 1, changedFiles) + " changed");
         }
     }
 
-    /**
-     * Runs and reports one round, and returns false if it was cancelled. An error, such as a compile error, is printed
-     * but does not end the command, so that the user can correct it.
-     */
+    /** Returns false if cancelled. An error does not end the command, so that the user can correct it. */
     private boolean runRound(DesignSaves saves) {
         // The design may change the JVM's global settings, such as the locale.
         JvmSettings settingsBefore = new JvmSettings();
-        // The options also hold the compiled design. Each round has its own copy, since the thread of a cancelled round
-        // may still be using the previous copy.
+        // The options hold the compiled design, which a cancelled round's thread may still be using.
         DesignOptions design = designOptions.unloadedCopy();
         WatchRound round = new WatchRound(command, design, saves, check);
         saves.beginRound();
@@ -98,7 +85,7 @@ final class DesignWatch {
             command.out().flush();
             printAndClearWriteErrors();
             design.unload();
-            // pagetwin remembers the source lines at which the design has thrown. An edit makes them out of date.
+            // An edit makes the remembered source lines out of date.
             ThrowSites.forgetAll();
             settingsBefore.restore();
         }
@@ -111,7 +98,7 @@ final class DesignWatch {
         return finished.result();
     }
 
-    /** Says which files this round has failed to write. Without {@code --watch}, that is printed only at exit. */
+    /** Without {@code --watch}, write errors are printed only at exit. */
     private void printAndClearWriteErrors() {
         List<String> writeErrors = command.root().outputErrors();
         writeErrors.forEach(error -> printLine("pagetwin: " + error));

@@ -28,13 +28,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * {@code pagetwin explore}: tests a design in every reachable state of small models. The design is the Java
- * implementation under test. By default it is pagetwin's own, the <em>reference</em>. With {@code --bug}, it is an
- * implementation with a seeded bug, which is a bug that is kept on purpose to test pagetwin.
- *
- * <p>This class validates the options, and leaves the search to {@link ExhaustiveCheck}.
- */
 @CommandLine.Command(
         name = "explore",
         header = "Test every state of a small model.",
@@ -56,7 +49,6 @@ final class ExploreCommand extends Command {
     @Mixin
     private DesignOptions designs = new DesignOptions();
 
-    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 
@@ -89,7 +81,6 @@ final class ExploreCommand extends Command {
             description = "On Spark: a directory that all workers reach, to recover from a lost one.")
     private @Nullable String checkpoint;
 
-    /** Whether the search runs in this JVM or on a Spark cluster. */
     @Mixin
     private ShardOptions engine = new ShardOptions();
 
@@ -108,8 +99,7 @@ final class ExploreCommand extends Command {
         SeededBug seededBug = bug == null ? null : Names.bug(/* where= */ "--bug", bug);
         rejectConflicts();
         search.checkWritable();
-        // reports.run calls the lambda, writes the reports, and returns the exit code. Its budget, seed and threads
-        // are meant for a random search, so they get placeholders here.
+        // The budget, seed and threads are meant for a random search, so they get placeholders.
         return reports.run(
                 this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> explore(seededBug, context));
     }
@@ -133,7 +123,7 @@ final class ExploreCommand extends Command {
     private RunResult explore(@Nullable SeededBug seededBug, RunContext context) {
         Design selected = designs.loadOrReference();
         Compare compare = comparison.of(selected);
-        // With --bug, --design is forbidden. The bug's implementation is then compared as strictly as the reference.
+        // --bug forbids --design, so the bug is compared as strictly as the reference.
         Design tested = seededBug == null ? selected : seededBug.design();
         ExhaustiveCheck check = search.newCheck(tested, compare, seededBug, specOnly, depth);
         // The cluster is null if the search runs in this JVM.
@@ -148,7 +138,6 @@ final class ExploreCommand extends Command {
         }
     }
 
-    /** Says for the report where the search runs. */
     private String engineDescription(@Nullable SearchCluster cluster) {
         return cluster == null ? Phrases.count(threads, "thread") : cluster.words();
     }

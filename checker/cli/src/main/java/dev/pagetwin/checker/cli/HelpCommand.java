@@ -9,7 +9,6 @@ import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin help}. */
 @CommandLine.Command(
         name = "help",
         header = "Show a command's options and examples.",

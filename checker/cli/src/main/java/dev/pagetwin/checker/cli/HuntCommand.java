@@ -33,15 +33,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code pagetwin hunt}: a command for maintainers, which tests the checker itself. A seeded bug is a deliberately
- * faulty variant of the implementation. For each bug, the command runs a random search for a counterexample, which is a
- * sequence of steps that exposes the bug. It then shrinks the counterexample to as few steps as it can. A bug that is
- * found counts as a passed test.
- *
- * <p>The repository has a counterexample file for each bug. To <em>bless</em> a new counterexample ({@code --bless}) is
- * to update that file from it.
- */
+/** Tests the checker itself: a seeded bug that is found counts as a passed test. */
 @CommandLine.Command(
         name = "hunt",
         hidden = true,
@@ -88,7 +80,6 @@ final class HuntCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
-    /** How the number of steps grows over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
 
     /**
@@ -101,7 +92,6 @@ final class HuntCommand extends Command {
         // These options come with the Reports mixin, but make no sense for this command.
         rejectOptions("with hunt", "--baseline", "--record-baseline", "--bisect");
         List<SeededBug> bugs = selectedBugs();
-        // reports.run calls the lambda with a progress display, writes the reports, and returns the exit code.
         return reports.run(
                 this,
                 budgetOptions.budget(),
@@ -124,11 +114,10 @@ final class HuntCommand extends Command {
         throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
     }
 
-    /** Searches for each bug in turn, and saves the counterexamples. */
     private RunResult huntAll(List<SeededBug> bugs, Progress display) {
         CounterexampleUpdater updater = bless ? new CounterexampleUpdater(Counterexamples.directory(), bugs) : null;
         HuntResults results = new HuntResults(bugs, throughput);
-        results.countSteps(0); // the starting point
+        results.countSteps(0);
         for (int i = 0; i < bugs.size(); i++) {
             SeededBug bug = bugs.get(i);
             String label = (i + 1) + " of " + bugs.size() + ", " + bug.id();
@@ -140,7 +129,6 @@ final class HuntCommand extends Command {
             Counterexample cex = search.counterexample();
             if (cex != null) {
                 Path file = writeCounterexample(bug, cex);
-                // The notes go into the bug's row of the table.
                 List<String> notes = new ArrayList<>();
                 if (file != null) {
                     notes.add("written");
@@ -150,7 +138,7 @@ final class HuntCommand extends Command {
                 }
                 results.addFound(new HuntReport.Row(search, String.join("; ", notes), nanos), cex, file);
             } else if (stop().shouldStop()) {
-                // Ctrl-C has cut this search short. This bug and the remaining ones are reported as interrupted.
+                // Ctrl-C: this bug and the remaining ones are reported as interrupted.
                 break;
             } else {
                 results.addMissed(new HuntReport.Row(search, "", nanos));
@@ -159,17 +147,13 @@ final class HuntCommand extends Command {
         return results.finish(seedOptions.seed());
     }
 
-    /** Runs random steps until the bug shows or the budget is used up, and shrinks the failing run. */
     private SearchedBug findAndShrink(SeededBug bug, Progress progress) {
         Compare comparison = compare == null ? bug.compare() : compare;
         return new SeededBugSearch(seedOptions.seed(), stop())
                 .findAndShrink(bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress);
     }
 
-    /**
-     * Returns the progress listener for one bug's search. It shows how many of the allowed steps have been taken. If
-     * the steps are unlimited, it shows how much of the allowed time has passed.
-     */
+    /** Shows the share of the allowed steps or, if those are unlimited, of the allowed time. */
     private Progress progressOfSearch(String label, long startNanos, Progress display) {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
         return (_, steps, maxSteps) -> {
@@ -183,7 +167,6 @@ final class HuntCommand extends Command {
         };
     }
 
-    /** Writes to the directory of {@code --out}, or else of {@code --html}. Returns null if no file was written. */
     private @Nullable Path writeCounterexample(SeededBug bug, Counterexample cex) {
         Path directory = out != null ? out : reports.html();
         if (directory == null) {
@@ -195,7 +178,6 @@ final class HuntCommand extends Command {
         return wasWritten ? file : null;
     }
 
-    /** Updates the bug's counterexample file in the repository, and returns a few words that say what was done. */
     private String blessAndDescribe(CounterexampleUpdater updater, SeededBug bug, Counterexample cex) {
         boolean isShrinkingUnfinished = cex.minimal().claim() == Minimal.Claim.UNFINISHED;
         if (isShrinkingUnfinished && stop().shouldStop()) {

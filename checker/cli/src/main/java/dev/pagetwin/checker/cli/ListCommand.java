@@ -13,10 +13,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code pagetwin list}: prints one of six lists, which the help text below describes. {@link ModelCatalogs} and
- * {@link PresetLists} build the lists, each as a {@link Catalog} that can be printed as text or as JSON.
- */
 @CommandLine.Command(
         name = "list",
         header = "List designs, presets, seeded bugs, operations and more.",
@@ -82,11 +78,6 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
-    /**
-     * The list for {@code list presets [WORD]}. Presets are grouped into named families, such as {@code tiny}. Without
-     * a word, this is an overview of the families. If the word names a family or a preset, its presets are shown in
-     * full.
-     */
     private Catalog presetCatalog() {
         if (word.isEmpty()) {
             return PresetLists.families();
@@ -96,7 +87,6 @@ final class ListCommand extends Command {
                 namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
     }
 
-    /** The names of the lists, for shell completion and the error message. */
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

@@ -28,21 +28,16 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/**
- * The entry point of {@code pagetwin}. It parses the command line with picocli, runs the command, and turns any
- * exception into a short message on stderr and an {@link ExitCode}.
- */
 public final class Main {
     private static final String LINUX = "linux";
 
     private Main() {}
 
-    /** Runs a command and ends the program with its exit code. */
     public static void main(String[] args) {
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
         interrupt.installSignalHandlers();
-        // A PrintWriter hides I/O errors, such as a full disk. CheckedOutput remembers them.
+        // A PrintWriter hides I/O errors, such as a full disk.
         CheckedOutput stdout = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
         int code = run(writer(stdout), err, interrupt, args);
         String writeError = stdout.writeError();
@@ -59,9 +54,7 @@ public final class Main {
         return new PrintWriter(new OutputStreamWriter(to, StandardCharsets.UTF_8), /* autoFlush= */ false);
     }
 
-    /** Runs the command that the arguments name, and returns its exit code. Unlike {@link #main}, it does not exit. */
     static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
-        // The top-level command, which holds the global options, and collects errors in writing files.
         Pagetwin root = new Pagetwin(interrupt);
         CommandLine parser =
                 configure(Commands.parser(root, args), root, args).setOut(out).setErr(err);
@@ -75,8 +68,7 @@ public final class Main {
             int code = parser.execute(args);
             List<String> writeErrors = root.outputErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            // If a file could not be written, the exit code is BAD_INPUT, even if the tests have passed. Only
-            // BISECT_SKIP is kept, which tells git bisect to skip this commit.
+            // A write error overrides even a pass, but not BISECT_SKIP, which tells git bisect to skip the commit.
             boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
@@ -140,7 +132,7 @@ public final class Main {
         return ExitCode.BAD_INPUT;
     }
 
-    /** Rephrases picocli's error in the style of our other messages: what was found, and what was expected. */
+    /** Rephrases picocli's error as what was found and what was expected. */
     private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
@@ -160,7 +152,6 @@ public final class Main {
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");
     }
 
-    /** Prints the error that has ended a command, and returns its exit code. */
     static int reportError(Pagetwin root, PrintWriter err, Throwable e) {
         if (e instanceof JavacError error) {
             error.lines().forEach(err::println);
@@ -181,9 +172,7 @@ public final class Main {
         return ExitCode.BAD_INPUT;
     }
 
-    /**
-     * Reports an exception that no command throws on purpose. A full heap is INCONCLUSIVE; anything else is our bug.
-     */
+    /** A full heap is INCONCLUSIVE; anything else is our bug. */
     private static int reportUnexpected(Pagetwin root, PrintWriter err, Throwable e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof OutOfMemoryError) {
@@ -194,7 +183,6 @@ public final class Main {
         return reportInternalError(root, err, e);
     }
 
-    /** The out-of-memory message. */
     static String fullHeapMessage() {
         long maxMib = Runtime.getRuntime().maxMemory() / (1024 * 1024);
         return String.format(

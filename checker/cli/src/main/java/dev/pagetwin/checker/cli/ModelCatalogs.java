@@ -17,14 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Builds the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants and operations. A
- * design is an implementation that can be tested, a preset is a named size of the model, and a seeded bug is a
- * deliberate mistake that the checker must catch.
- *
- * <p>Each list is built by {@link Catalog#ofItems} from the items and two functions. The first function gives an item's
- * lines of text. The second gives a record for {@code --json}, whose components become the JSON keys.
- */
+/** Builds the lists of {@code pagetwin list}. */
 final class ModelCatalogs {
     private ModelCatalogs() {}
 
@@ -37,10 +30,6 @@ final class ModelCatalogs {
         return Catalog.ofItems(presets, ModelCatalogs::describePreset, PresetEntryJson::of);
     }
 
-    /**
-     * Describes a preset: its name as the heading, then its purpose, its sizes and kernel settings, and its enabled and
-     * disabled operations.
-     */
     private static List<String> describePreset(Preset preset) {
         List<String> disabled = PresetEntryJson.disabledOperations(preset);
         return List.of(
@@ -56,10 +45,6 @@ final class ModelCatalogs {
         return Catalog.ofItems(SeededBugs.ALL, ModelCatalogs::describeBug, BugJson::of);
     }
 
-    /**
-     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the property that it breaks, the
-     * preset in which it is found, and its origin (such as a Linux commit).
-     */
     private static List<String> describeBug(SeededBug bug) {
         // shortest() is the length of the bug's committed counterexample, or 0 if it has none.
         String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
@@ -75,8 +60,7 @@ final class ModelCatalogs {
     }
 
     /**
-     * Lists the operations that have {@code word} in their name. The bounds are the sizes of the model, and determine
-     * which values are shown for each argument.
+     * {@code bounds} determine the values shown for each argument.
      *
      * @throws BadInput if no operation has the word in its name
      */
@@ -95,13 +79,7 @@ final class ModelCatalogs {
         }
     }
 
-    /**
-     * A seeded bug in JSON.
-     *
-     * @param sentence a description of the mistake
-     * @param breaks the property that the bug violates
-     * @param shortest the number of steps in its committed counterexample, or 0 if it has none
-     */
+    /** @param shortest the number of steps in its committed counterexample, or 0 if it has none */
     private record BugJson(
             String id,
             String category,
@@ -125,8 +103,6 @@ final class ModelCatalogs {
     }
 
     /**
-     * An operation in JSON.
-     *
      * @param by who performs the operation
      * @param inAll the number of different combinations of its arguments, within the sizes of the model
      * @param arguments the number of values that each argument can have
@@ -134,7 +110,6 @@ final class ModelCatalogs {
     private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
         static OperationJson of(OpKind kind, Bounds bounds) {
             Map<String, Integer> arguments = new LinkedHashMap<>();
-            // The domain of an argument is the list of its possible values.
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
             return new OperationJson(

@@ -8,7 +8,6 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code pagetwin review tag-storage --policies}. */
 final class PolicyOptions {
     @Option(
             names = "--policies",
@@ -53,12 +52,7 @@ final class PolicyOptions {
             description = "With --policies, the random seed. Default: 0.")
     private long seed;
 
-    /**
-     * Whether {@code --policies} was given.
-     *
-     * @param review the name of the patch series that the user wants reviewed
-     * @throws BadInput if {@code --policies} was given, but the series is not {@code tag-storage}
-     */
+    /** @throws BadInput if {@code --policies} was given, but the series is not {@code tag-storage} */
     boolean isRequestedFor(String review) {
         boolean isTagStorage = review.equals(BlockReservation.NAME);
         if (policies && !isTagStorage) {
@@ -67,7 +61,6 @@ final class PolicyOptions {
         return policies;
     }
 
-    /** The size of the simulation. Throws {@link BadInput} if an option is out of range. */
     WorkloadSize size() {
         try {
             return new WorkloadSize(

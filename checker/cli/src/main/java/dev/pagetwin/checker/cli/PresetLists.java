@@ -9,22 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Builds the output of {@code pagetwin list features} and {@code pagetwin list presets}.
- *
- * <p>A <em>feature</em> is a part of memory management that a search can switch on, such as swapoff. A <em>preset</em>
- * is a size of the model with a set of enabled operations. Some presets are written by hand. The others are generated
- * from features, such as {@code swap+fork}. A <em>family</em> is a named group of presets.
- */
 final class PresetLists {
     private PresetLists() {}
 
-    /**
-     * Describes the named features in full, or all features in one line each if no name is given. For JSON, each
-     * {@link Feature} record is printed as it is.
-     *
-     * @param names such as "swap,fork", or empty
-     */
+    /** {@code names} is such as "swap,fork", or empty for one line on each feature. */
     static Catalog features(String names) {
         if (!names.isEmpty()) {
             List<String> wanted = PresetSelection.ofFeatures(/* optionName= */ "list features", names)
@@ -42,7 +30,6 @@ final class PresetLists {
                 /* json= */ feature -> feature);
     }
 
-    /** A feature's name, description and needs, and a sentence on each feature that it cannot be combined with. */
     private static List<String> inFull(Feature feature) {
         List<String> lines = new ArrayList<>(List.of(feature.name(), feature.about(), "needs " + feature.needs()));
         for (String other : Features.NAMES) {
@@ -54,17 +41,14 @@ final class PresetLists {
         return lines;
     }
 
-    /** An overview of the families. The text has one entry for each family, but the JSON has one for each preset. */
+    /** The text has one entry for each family, but the JSON has one for each preset. */
     static Catalog families() {
         List<String> lines = List.of(
                 "Generated from pagetwin list features, with names such as swap+fork:",
-                // Each call of family() gives a line with the family's name, its number of presets, and this text.
                 family("pairs", "every compatible pair of features"),
                 family("triples", "swap, tag-storage or contpte, with two of fork, mremap,"),
                 "                mprotect, zap, migration and swapoff; and some others",
-                // "Those three" and "those six" are the features that the entry for triples names.
                 family("core", "the pairs of those three with those six and with shmem"),
-                // Here a "twin" is a slightly larger variant of another preset.
                 family("wide", "twins of small pairs and triples: wide-2slots-zap+adi has two"),
                 "                pages in swap, and wide-3mms-fork+zap three processes",
                 "Hand-written:",

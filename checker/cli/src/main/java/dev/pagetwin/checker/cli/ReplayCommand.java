@@ -20,15 +20,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code pagetwin replay}: runs files of steps as tests. A file is either a counterexample ({@code .cex}), which
- * pagetwin has saved after a failure, or a step file ({@code .steps}), which a user has written by hand. This class
- * checks the options, and leaves the runs to {@link FileCheck}.
- *
- * <p>The steps run on the specification and on a <em>design</em>, which is the implementation under test. The
- * <em>reference</em> is pagetwin's own design. A <em>seeded bug</em> is a bug that is kept on purpose, to test
- * pagetwin.
- */
 @CommandLine.Command(
         name = "replay",
         header = "Run counterexamples and step files as tests.",
@@ -62,7 +53,6 @@ final class ReplayCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
-    /** Whether the inputs call for a report that also lists the files that pass. Set by {@link #call}. */
     private boolean listsEveryFile;
 
     /** @throws BadInput if the options conflict, the design cannot be loaded, or the only file cannot be run */
@@ -72,10 +62,8 @@ final class ReplayCommand extends Command {
         if (inputs.size() == 1) {
             rejectMissing(inputs.get(0));
         }
-        // A single file is listed even if it passes. So are several, if they are all step files.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::isStepFile);
-        // reports.run calls the lambda, writes the reports, and returns the exit code. A replay does not search, so
-        // the budget, seed and threads are placeholders.
+        // A replay does not search, so the budget, seed and threads are placeholders.
         return reports.run(
                 this,
                 Budget.DEFAULT,
@@ -83,15 +71,14 @@ final class ReplayCommand extends Command {
                 /* threads= */ null,
                 out,
                 context -> {
-                    // Null if the user has given no --design.
                     Design design = designs.loadIfSelected();
                     return new FileCheck(design, comparison.of(design), context).run(inputs);
                 });
     }
 
     /**
-     * Rejects a missing file early, so that a mistyped name aborts {@code git bisect run}. Under {@code --bisect}, an
-     * error inside {@code reports.run} only means "skip this commit", so git would go on and skip every commit.
+     * Rejects a mistyped name early, to abort {@code git bisect run}. In {@code reports.run}, it would skip every
+     * commit.
      */
     private static void rejectMissing(Path file) {
         if (!file.toString().equals("-") && Files.notExists(file)) {

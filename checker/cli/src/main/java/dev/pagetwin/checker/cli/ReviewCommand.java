@@ -20,19 +20,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
- * series. A question asks whether something can go wrong. The answer is either a counterexample, which is a run in
- * which it does go wrong, or a search that has found no such run. The report is printed as the work goes on.
- *
- * <p>This class checks the options, chooses one of three modes, and prints the final verdict:
- * <ul>
- *   <li>{@link SeriesReview} handles every series but {@code tag-storage}.
- *   <li>{@link TagStorageReview#answerQuestions} handles {@code tag-storage}, the series that lends out the RAM that
- *       holds arm64's memory tags.
- *   <li>{@link TagStorageReview#comparePolicies} handles {@code tag-storage --policies}.
- * </ul>
- */
 @CommandLine.Command(
         name = "review",
         header = "Answer reviewers' questions about a modelled patch series.",
@@ -125,7 +112,6 @@ final class ReviewCommand extends Command {
         }
     }
 
-    /** Prints the whole report as JSON, or else the last line of the text report. Returns the exit code. */
     private int printVerdict(Supplier<Record> jsonReport, String sentence, Verdict verdict) {
         if (json) {
             printJson(jsonReport.get());

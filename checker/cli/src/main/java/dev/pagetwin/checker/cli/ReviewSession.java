@@ -18,20 +18,13 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * What the modes of {@link ReviewCommand} share. A session runs searches with a progress line, prints each part of the
- * report as soon as it is known, and writes counterexamples. Closing the session ends the progress line.
- */
+/** The progress line and the output that the modes of {@link ReviewCommand} share. */
 final class ReviewSession implements AutoCloseable {
     private final Command command;
     private final ProgressReporter progressLine;
     private final @Nullable Path counterexampleDirectory;
     private final boolean json;
 
-    /**
-     * @param counterexampleDirectory the value of {@code --out}, or null to write no counterexamples
-     * @param json whether {@code --json} was given
-     */
     ReviewSession(Command command, @Nullable Path counterexampleDirectory, boolean json) {
         this.command = command;
         this.progressLine = command.progressReporter("review");
@@ -47,7 +40,6 @@ final class ReviewSession implements AutoCloseable {
         return command.colours();
     }
 
-    /** The flag that Ctrl-C sets. */
     Stop stop() {
         return command.stop();
     }
@@ -56,7 +48,6 @@ final class ReviewSession implements AutoCloseable {
         return stop().shouldStop();
     }
 
-    /** Prints a part of the text report at once. Prints nothing with {@code --json} or {@code --quiet}. */
     void print(List<String> lines) {
         if (!json && !command.root().quiet()) {
             progressLine.clear();
@@ -65,7 +56,6 @@ final class ReviewSession implements AutoCloseable {
         }
     }
 
-    /** Creates the object that answers reviewers' questions. Its exhaustive searches show their progress here. */
     ReviewAnswerer newAnswerer() {
         return new ReviewAnswerer(this::searchExhaustively, stop());
     }
@@ -78,7 +68,6 @@ final class ReviewSession implements AutoCloseable {
         return Exploration.run(settings, options);
     }
 
-    /** Writes the answer's counterexample, if it has one and {@code --out} is given. */
     void writeCounterexample(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && counterexampleDirectory != null) {

@@ -9,18 +9,7 @@ import dev.pagetwin.checker.reviews.report.ReviewReport;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs {@code pagetwin review} for one Linux patch series, and prints each answer as soon as it is known.
- *
- * <p>A {@link Review} lists the <em>concerns</em> that the reviewers raised, each as a question whether something can
- * go wrong. The answer is either a counterexample, or a search that has found none. The review also has three kinds of
- * {@link Design} (a Java model of the patches), which are checked in this order:
- * <ol>
- *   <li>the series as it was posted;
- *   <li>the fixes that reviewers proposed;
- *   <li>alternatives, which are expected to have no bugs.
- * </ol>
- */
+/** Reviews one patch series: as posted, then with the proposed fixes, then the alternatives. */
 final class SeriesReview {
     private final Review review;
     private final ReviewSession session;
@@ -53,8 +42,7 @@ final class SeriesReview {
             session.writeCounterexample(answer);
             printAnswer(concern.question(), answer);
         });
-        // A search stops at the first bug. So some questions were answered on a copy of the series in which the known
-        // bugs are fixed. The footnote says which.
+        // A search stops at the first bug, so some answers come from a copy with the known bugs fixed.
         printUnlessInterrupted(AnswerText.fixedSeriesFootnote(review, /* pass= */ "PASS"));
         return answers;
     }
@@ -64,19 +52,15 @@ final class SeriesReview {
         return answerer.answerAll(review, proposal, (concern, answer) -> printAnswer(concern.question(), answer));
     }
 
-    /**
-     * Each question is asked in a preset, which is a named configuration of the model. An alternative is not asked the
-     * questions one by one. Instead, each of their presets is searched once for any failure.
-     */
+    /** An alternative is not asked each question. Each of their presets is searched once for any failure. */
     private List<Answer> checkAlternative(Design alternative) {
         printHeading(alternative.name() + ", in the presets of these questions:");
         return answerer.checkAlternative(
                 review, alternative, answer -> printAnswer(answer.preset().name(), answer));
     }
 
-    /** @param subject the question, or the name of the preset */
     private void printAnswer(String subject, Answer answer) {
-        // A search that Ctrl-C cut short has no answer to print. The verdict line counts the answered questions.
+        // A search that Ctrl-C cut short has no answer to print.
         boolean isConclusive = answer.counterexample() != null || answer.isComplete();
         if (!session.isInterrupted() || isConclusive) {
             session.print(AnswerText.answerLines(subject, answer, session.colours()));

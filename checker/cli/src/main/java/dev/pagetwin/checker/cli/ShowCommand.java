@@ -13,11 +13,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code pagetwin show}: displays a counterexample, or a step file (steps that a user has written by hand). To do so,
- * it runs the steps on the specification and on a <em>design</em>, which is the implementation under test. This class
- * checks the options, and leaves the output to {@link StepShow}.
- */
 @CommandLine.Command(
         name = "show",
         header = "Print or convert a counterexample, or step through it.",
@@ -46,7 +41,6 @@ final class ShowCommand extends Command {
     @Mixin
     private DesignOptions designs = new DesignOptions();
 
-    /** How strictly the design is compared with the specification. */
     @Mixin
     private CompareOptions comparison = new CompareOptions();
 

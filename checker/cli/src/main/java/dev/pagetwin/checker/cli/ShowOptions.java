@@ -13,10 +13,6 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options that choose how {@code pagetwin show} and {@code pagetwin linux show} display a counterexample: as text
- * (the default), as JSON, in a file, or interactively in a browser.
- */
 public final class ShowOptions {
     @Option(
             names = "--serve",
@@ -34,11 +30,7 @@ public final class ShowOptions {
     @Option(names = "--json", description = "Print the counterexample as JSON.")
     private boolean json;
 
-    /**
-     * Returns the command's FILE argument, which is required unless {@code --serve} is given.
-     *
-     * @throws BadInput if the argument is missing
-     */
+    /** @throws BadInput if the argument is missing */
     public static Path required(@Nullable Path file) {
         if (file == null) {
             throw new BadInput("show: needs a counterexample FILE, or --serve");
@@ -58,16 +50,11 @@ public final class ShowOptions {
         return json;
     }
 
-    /** Whether {@code --html} or {@code --itf} is given. */
     public boolean writesHtmlOrItf() {
         return html != null || itf != null;
     }
 
-    /**
-     * Creates the object that prints or writes the output that these options ask for.
-     *
-     * @throws BadInput if an output file is not writable
-     */
+    /** @throws BadInput if an output file is not writable */
     public StepShow newStepShow(Command command) {
         return new StepShow(command, html, itf, json);
     }

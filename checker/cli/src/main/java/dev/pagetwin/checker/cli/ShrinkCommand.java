@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** {@code pagetwin shrink}. */
 @CommandLine.Command(
         name = "shrink",
         header = "Minimize a counterexample.",

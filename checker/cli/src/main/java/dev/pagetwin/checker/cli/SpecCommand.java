@@ -21,12 +21,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code pagetwin spec DIR}: writes the specification as a static web site ({@link SpecSite}). The site has state
- * diagrams. Each <em>arrow</em> in them is a change of state, and comes with <em>traces</em>: the shortest sequences of
- * steps that cause this change.
- *
- * <p>Two options are for maintainers, and regenerate files in the repository instead. {@code --update} redraws the
- * state diagram in the manual. {@code --search} does so too, but first recomputes the arrows and their traces.
+ * Writes the {@link SpecSite}. {@code --update} and {@code --search} are for maintainers, and regenerate files in the
+ * repository.
  */
 @CommandLine.Command(
         name = "spec",
@@ -35,7 +31,6 @@ import picocli.CommandLine.Parameters;
                 + "counterexample. The pages need no server or network.",
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
-    /** The file that holds the arrows and their traces, relative to the root of the repository. */
     private static final String ARROWS =
             "checker/model/src/main/resources/dev/pagetwin/checker/model/report/diagram/" + ArrowTraces.FILE;
 
@@ -81,7 +76,6 @@ final class SpecCommand extends Command {
         reportWritten(index);
     }
 
-    /** Regenerates the diagram in the manual. With {@code --search}, first regenerates the file {@link #ARROWS}. */
     private void updateCheckout(Path checkout) {
         Path arrows = checkout.resolve(ARROWS);
         if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {
@@ -89,8 +83,7 @@ final class SpecCommand extends Command {
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.readRecorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);
-        // The diagram also shows what real kernels were seen to do. That data comes with "pagetwin linux" (the "second
-        // program"), which a build may lack.
+        // The diagram shows data from real kernels, which comes with "pagetwin linux". A build may lack that.
         if (LinuxFindings.supplied().isEmpty()) {
             out().println(page + ": left as it is, since its diagram names what Linux was seen to do, "
                     + "and this build lacks the second program");
@@ -100,7 +93,6 @@ final class SpecCommand extends Command {
         reportWritten(page);
     }
 
-    /** Recomputes the arrows and their traces by searching the model's states, and writes them to the file. */
     private ArrowTraces searchArrows(Path file) {
         ArrowTraces traces;
         try (ProgressReporter progress = progressReporter("spec")) {

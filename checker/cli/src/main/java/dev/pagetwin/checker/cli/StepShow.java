@@ -34,16 +34,9 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Displays a file of steps, for {@code pagetwin show} and {@code pagetwin linux show}. The file is either a
- * counterexample ({@code .cex}), which records a failure, or a hand-written step file ({@code .steps}), which may pass
- * or fail.
- *
- * <p>The steps are replayed on the specification and on a <em>design</em>, which is the implementation under test. A
- * counterexample or a failing step file is displayed by {@link CexShow}, and a passing step file by this class.
- */
+/** Displays a counterexample or a step file, for {@code pagetwin show} and {@code pagetwin linux show}. */
 public final class StepShow {
-    /** Begins a comment in a step file. A passing run is printed in that syntax. */
+    /** A passing run is printed in the syntax of a step file. */
     private static final String COMMENT = "# ";
 
     private final Command command;
@@ -57,24 +50,17 @@ public final class StepShow {
         this.output = new ShowOutput(command, html, itf, json);
     }
 
-    /**
-     * Whether the output depends on running the steps on a design. It does not if a counterexample is only printed with
-     * {@code --json} or {@code --quiet}, since that output comes straight from the file. The caller should then reject
-     * {@code --design}.
-     */
+    /** False if the output comes straight from the file. The caller should then reject {@code --design}. */
     public boolean willRunSteps(CexFiles.Input input) {
         boolean printsFullText = !output.json() && !command.isQuiet();
         return StepFileRunner.isStepFile(input) || output.writesFiles() || printsFullText;
     }
 
     /**
-     * Prints or converts the input, and returns the exit code. The code is PASS even if the steps fail.
+     * Returns PASS even if the steps fail.
      *
-     * @param file the argument that named the input
-     * @param selected the design that the user chose. If null, a counterexample runs on the design that it names, and a
-     *     step file on pagetwin's own implementation, the reference
-     * @param compare how strictly to compare the design with the specification. Used only for a step file, since a
-     *     counterexample records how it was compared
+     * @param selected if null, a counterexample runs on the design that it names, and a step file on the reference
+     * @param compare only for a step file, since a counterexample records its own
      * @throws BadInput if the input is malformed, a step is not possible, or an output does not suit the input
      */
     public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
@@ -90,23 +76,19 @@ public final class StepShow {
         return ExitCode.PASS;
     }
 
-    /**
-     * The argument as the output quotes it in a {@code pagetwin replay} command, which must work in any directory. If
-     * no such file exists, the argument is the name of a bug or "-", and is left as it is.
-     */
+    /** The quoted {@code replay} command must work in any directory. A bug's name or "-" stays as it is. */
     private static String absoluteIfExists(Path file) {
         return (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
     }
 
     private void showCounterexample(CexFile file, String replayArgument, @Nullable Design selected) {
         command.rejectOptions(/* mode= */ "in show, since the file says how it was judged", "--strict");
-        // Null if the user has chosen no design, and the file names a design that is not available.
         Design design = DesignTarget.designToRun(file.counterexample(), selected);
         String replayCommand = ReplayCommands.forCexFile(file.counterexample(), design, replayArgument);
         new CexShow(output, file, design).show(replayCommand);
     }
 
-    /** Prints a step file and the verdict of {@code replay}. A divergence is shown with all its steps, not shrunk. */
+    /** A divergence is shown with all its steps, not shrunk. */
     private void showStepFile(CexFiles.Input input, String replayArgument, Design design, Compare compare) {
         switch (StepFileOutcome.of(input, design, compare)) {
             case StepFileOutcome.Skipped(TestResult result) -> {
@@ -154,7 +136,6 @@ public final class StepShow {
         }
     }
 
-    /** Writes the HTML and ITF files for a run without a failure. */
     private void writeFiles(String source, String title, Bounds bounds, Design design, Compare compare, Run run) {
         if (run.ops().size() > ServedModel.maxSteps(bounds)) {
             throw new BadInput(source + ": found " + run.ops().size() + " steps, expected at most "
@@ -173,9 +154,6 @@ public final class StepShow {
         command.out().println(COMMENT + Output.oneLine(text));
     }
 
-    /**
-     * Writes the text to the target file, unless that is null. Prints "written to ...", except with --json or --quiet.
-     */
     public void writeIfRequested(@Nullable Path target, Supplier<String> text) {
         output.writeIfRequested(target, text);
     }

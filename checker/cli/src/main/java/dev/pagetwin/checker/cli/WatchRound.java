@@ -19,33 +19,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One round of {@code check --watch}: compiles the user's design (the Java implementation under test), and checks it.
- * {@link DesignWatch} starts a new round each time the user saves the design.
- *
- * <p>The check runs on another thread, while the calling thread polls the design's files. If the user saves again or
- * presses Ctrl-C, the result is no longer wanted, and the round ends with {@link Cancelled}.
+ * One round of {@code check --watch}. The check runs on another thread, while the caller polls the files. A save or
+ * Ctrl-C ends the round with {@link Cancelled}.
  */
 final class WatchRound {
-    /**
-     * How long to wait for the check's thread after a cancellation. The check normally stops much sooner, unless the
-     * design is stuck in a method of the JDK.
-     */
+    /** A cancelled check stops much sooner, unless the design is stuck in a method of the JDK. */
     private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The check of one version of the design. */
     @FunctionalInterface
     interface Check {
-        /**
-         * @param design the options that name the design. They also hold its compiled classes
-         * @param lastFailure the counterexample to replay first, or null
-         */
         RunResult run(DesignOptions design, @Nullable Counterexample lastFailure, RunContext context);
     }
 
-    /** @param counterexampleFile the file to which the check has written its first new failure, or null */
     record Finished(RunResult result, @Nullable Path counterexampleFile) {}
 
-    /** Ends a round without a result. */
     static final class Cancelled extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
@@ -62,12 +49,7 @@ final class WatchRound {
         this.check = check;
     }
 
-    /**
-     * Compiles and checks the design.
-     *
-     * @param lastFailure the counterexample to replay first, or null
-     * @throws Cancelled if the user has saved again or pressed Ctrl-C meanwhile
-     */
+    /** @throws Cancelled if the user has saved again or pressed Ctrl-C meanwhile */
     Finished run(@Nullable Counterexample lastFailure, RunContext context) {
         RunResult result;
         try {
@@ -75,7 +57,7 @@ final class WatchRound {
             design.compileIfJavaFile(context.progress(), saves::watchSourceDirectory);
             result = checkOnOtherThread(lastFailure, context);
         } catch (RuntimeException | Error e) {
-            // If a file has changed meanwhile, the error may come from a half-written file. So do not report it.
+            // If a file has changed meanwhile, the error may come from a half-written file.
             if (shouldCancel()) {
                 throw new Cancelled();
             }
@@ -96,7 +78,6 @@ final class WatchRound {
         return command.stop().shouldStop() || saves.hasChanged();
     }
 
-    /** Runs the check and waits for its result. At a save or at Ctrl-C, asks the check to stop early. */
     private RunResult checkOnOtherThread(@Nullable Counterexample lastFailure, RunContext context) {
         AtomicBoolean stopEarly = new AtomicBoolean();
         FutureTask<RunResult> task =
@@ -119,7 +100,6 @@ final class WatchRound {
         return partialResult;
     }
 
-    /** Waits for the task's result, and returns null on a timeout. Rethrows an exception of the task. */
     private static @Nullable RunResult resultWithin(Duration time, FutureTask<RunResult> task) {
         try {
             return task.get(time.toMillis(), TimeUnit.MILLISECONDS);
@@ -133,7 +113,6 @@ final class WatchRound {
         }
     }
 
-    /** The first counterexample of a failure that the baseline does not accept, or null. */
     private static @Nullable Path firstCounterexampleFile(RunResult result, RunContext context) {
         return result.tests().stream()
                 .filter(context::failsRun)

@@ -18,17 +18,13 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
-/**
- * Packs and unpacks the class path of a user's design (the implementation under test) as one zip archive. When a search
- * is spread over a cluster, the coordinating process sends this archive to its workers.
- */
+/** A design's class path as one zip archive, for the workers of a cluster. */
 final class ClassPathArchive {
     private ClassPathArchive() {}
 
     /**
-     * Packs a class path into one zip archive. The entry at position n becomes {@code n.jar}, or the directory
-     * {@code n/}. Only class files are taken from a directory, since the directory may be the user's home, with many
-     * other files.
+     * Entry n becomes {@code n.jar} or {@code n/}. A directory gives only its class files, since it may be the user's
+     * home.
      *
      * @throws BadInput if an entry cannot be read
      */
@@ -76,7 +72,6 @@ final class ClassPathArchive {
                 }
                 Files.createDirectories(Objects.requireNonNullElse(file.getParent(), root));
                 Files.copy(archive, file);
-                // The first part of the path is the class path entry, such as "0.jar", or "1" for "1/com/Pool.class".
                 Path jarOrDirectory = root.relativize(file).getName(0);
                 entries.add(root.resolve(jarOrDirectory));
             }

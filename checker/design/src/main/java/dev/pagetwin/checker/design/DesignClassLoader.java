@@ -16,46 +16,29 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The class loader of a user's design (the implementation under test) and of everything that the design uses. There are
- * four groups of classes:
- *
- * <ul>
- *   <li>The design's own classes get <em>guards</em> ({@link GuardWriter}), which stop endless loops and calls such as
- *       {@code System.exit}. They also get code that records which lines have run. Only these classes are defined by
- *       this loader itself.
- *   <li>The classes of the design's libraries get only the guards. {@link LibraryLoader} defines them.
- *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The JDK, pagetwin and Eclipse Collections are shared with the parent loader, and so are unchanged too.
- * </ul>
- *
- * <p>The group does not depend on which class path has the class. From the command line, the design is on this loader's
- * class path. In a JUnit test, it is on the parent's.
+ * Loads a user's design. Its own classes get guards ({@link GuardWriter}) and line coverage, and its libraries only
+ * guards ({@link LibraryLoader}). Logging and test libraries ("tools") are loaded unchanged. The JDK, pagetwin and
+ * Eclipse Collections are shared with the parent. The design may be on this loader's class path (command line) or on
+ * the parent's (JUnit).
  */
 final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
     static {
-        // This loader and the LibraryLoader call each other. They lock per class name, since a lock per loader could
-        // deadlock.
+        // This loader and the LibraryLoader call each other, so a lock per loader could deadlock.
         registerAsParallelCapable();
     }
 
     /** The classes defined so far, including the classes of libraries. */
     final Set<Class<?>> loadedClasses = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The source lines in the design's own classes that may use an identity hash code. Identity hash codes differ from
-     * run to run. So if a failure does not repeat, the error message names these lines as the likely cause.
-     */
+    /** Named as the likely cause if a failure does not repeat, since identity hash codes differ between runs. */
     final Set<String> linesWithIdentityHashes = new ConcurrentSkipListSet<>();
 
-    /** The full name of the design's class. */
     private final String designName;
 
     private final ClassLoader parent;
-    /** An ordinary loader with the same class path, which loads the tools unchanged. */
     private final URLClassLoader toolLoader;
 
     private final LibraryLoader libraryLoader;
-    /** Tells the design's own classes from those of its libraries. */
     private final OwnClassDetector ownClasses;
 
     private final LineCoverage lineCoverage = new LineCoverage();
@@ -98,7 +81,6 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         }
     }
 
-    /** Closes the jar files that this loader and {@link #toolLoader} have opened. */
     void closeJars() {
         try (toolLoader) {
             close();
@@ -122,15 +104,11 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         return file != null && ownClasses.isOwn(name, file) ? file : null;
     }
 
-    /**
-     * Finds the file of a class, preferring the design's class path to the parent's. Returns null if the class is
-     * missing or belongs to the JDK.
-     */
+    /** Prefers the design's class path to the parent's. Null if the class is missing or belongs to the JDK. */
     @Nullable
     URL classFile(String name) {
         String path = name.replace('.', '/') + ".class";
         URL onParentPath = parent.getResource(path);
-        // The URLs of the JDK's classes begin with "jrt:".
         boolean isInJdk = onParentPath != null && onParentPath.getProtocol().equals("jrt");
         if (isInJdk) {
             return null;
@@ -140,8 +118,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     }
 
     /**
-     * Loads a class as its group requires. Unlike an ordinary loader, this method does not ask the parent first, since
-     * the parent would return the design's classes unchanged.
+     * Does not ask the parent first, since it would return the design's classes unchanged.
      *
      * @throws ClassNotFoundException if neither the design's class path nor the parent has the class
      * @throws ClassFormatError if the class file cannot be rewritten
@@ -163,8 +140,6 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     }
 
     /**
-     * Defines one of the design's own classes in this loader, or a library's class in the {@link LibraryLoader}.
-     *
      * @throws ClassNotFoundException if the class file is missing or unreadable
      * @throws ClassFormatError if the class file cannot be rewritten
      */
@@ -197,7 +172,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     }
 
     /**
-     * Adds the guards to a class file. If that fails, the class is rejected, since it must not run unguarded.
+     * Rejects a class that cannot be rewritten, since it must not run unguarded.
      *
      * @param identityHashes receives each source line that may use an identity hash code
      */

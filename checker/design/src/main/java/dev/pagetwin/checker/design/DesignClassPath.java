@@ -13,17 +13,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Helpers for the class path of a user's design (the implementation under test). They parse the text of
- * {@code --classpath}, and list the entries of a class loader.
- */
+/** Parses {@code --classpath}, and lists the entries of a class loader. */
 public final class DesignClassPath {
     private DesignClassPath() {}
 
     /**
-     * Reads a class path as {@code java} does: {@code dir/*} stands for the jars in a directory, an empty entry is the
-     * working directory, and entries that do not exist are dropped. If no entry exists, they are all returned, so that
-     * a later error message can name the first entry.
+     * Reads a class path as {@code java} does: {@code dir/*} is the jars in it, an empty entry is the working
+     * directory, and missing entries are dropped. If all are missing they stay, so that an error can name the first.
      *
      * @throws BadInput if a directory cannot be listed, or if all entries are wildcards that match no jar
      */
@@ -44,10 +40,7 @@ public final class DesignClassPath {
         return existing.isEmpty() ? entries : existing;
     }
 
-    /**
-     * The paths that {@code --watch} observes for changes: the entries of a class path, whether they exist or not. A
-     * wildcard such as {@code lib/*} gives its directory.
-     */
+    /** The entries, whether they exist or not. A wildcard gives its directory. */
     public static List<Path> pathsToWatch(String text) {
         return Stream.of(text.split(File.pathSeparator, -1))
                 .map(entry -> Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath())
@@ -67,10 +60,7 @@ public final class DesignClassPath {
         }
     }
 
-    /**
-     * Lists the class path of a loader's parents, followed by the loader's own. Entries that do not exist are left out.
-     * For a null loader, returns the JVM's class path.
-     */
+    /** The existing entries, the parents' first. A null loader gives the JVM's class path. */
     static List<Path> entriesOf(@Nullable ClassLoader loader) {
         if (loader == null) {
             return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))

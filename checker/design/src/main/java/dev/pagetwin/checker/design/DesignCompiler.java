@@ -20,28 +20,14 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
-/**
- * Compiles the source file of a design (the user's implementation under test) with javac, in this process. javac also
- * compiles the other sources that the file refers to, which {@link DesignSourceTree} finds for it. This class and
- * {@code DesignSourceTree} need a JDK. The other classes need only a Java runtime.
- */
+/** Compiles a design with javac, in this process. Only this class and {@link DesignSourceTree} need a JDK. */
 final class DesignCompiler {
-    /**
-     * javac's options. {@code -g} keeps the line numbers that reports need. {@code -Xprefer:source} makes javac use a
-     * source file even if the class path has a compiled class of the same name, since that class may be stale.
-     */
+    /** Reports need the line numbers of {@code -g}. Sources are preferred, since a compiled class may be stale. */
     private static final List<String> OPTIONS = List.of("-g", "-proc:none", "-nowarn", "-Xprefer:source");
 
     private DesignCompiler() {}
 
-    /**
-     * Compiles a file, and returns the full name of its class.
-     *
-     * @param directory the file's directory, after following symbolic links
-     * @param libraries the user's class path
-     * @param classes the directory for the class files
-     * @param searched is called with each directory in which javac looks for sources
-     */
+    /** Returns the full name of the class. {@code directory} is the file's, after following symbolic links. */
     static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
         StringWriter messages = new StringWriter();
@@ -97,7 +83,7 @@ final class DesignCompiler {
         files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
     }
 
-    /** Parses the file to find its package. Syntax errors are ignored here, since the real compilation reports them. */
+    /** Syntax errors are ignored here, since the real compilation reports them. */
     private static String packageOf(JavacTask task) throws IOException {
         for (CompilationUnitTree unit : task.parse()) {
             ExpressionTree name = unit.getPackageName();

@@ -14,16 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Chooses the constructor of a user's design (the implementation under test). The user gives the arguments as part of
- * the design's name, as in {@code Pool(8,true)}. This class converts between such text and Java values. Error messages
- * call the arguments "parameters", and so does {@link DesignParameters}, which defines their syntax.
- */
+/** Chooses a design's constructor by the arguments in its name, as in {@code Pool(8,true)}. */
 final class DesignConstructors {
-    /**
-     * The parser for each supported type of argument, apart from enums. For invalid text, a parser returns null or
-     * throws {@link NumberFormatException}.
-     */
+    /** For invalid text, a parser returns null or throws {@link NumberFormatException}. */
     private static final Map<Class<?>, Function<String, @Nullable Object>> PARSERS = Map.of(
             Boolean.class, text -> text.matches("true|false") ? Boolean.valueOf(text) : null,
             Byte.class, Byte::valueOf,
@@ -37,7 +30,7 @@ final class DesignConstructors {
     private DesignConstructors() {}
 
     /**
-     * Formats a constructor's arguments as text, such as {@code (8,true)}. Returns an empty string if there are none.
+     * For example {@code (8,true)}; empty if there are none.
      *
      * @throws DesignException if an argument cannot be written as text
      */
@@ -56,7 +49,7 @@ final class DesignConstructors {
         return list.toString();
     }
 
-    /** Finds the public constructor for the arguments in a name such as {@code Pool(8,true)}. Exactly one must fit. */
+    /** Exactly one public constructor must fit. */
     static DesignInstantiator findMatching(Class<?> design, String name) throws DesignException {
         List<String> values = splitArguments(name);
         List<DesignInstantiator> matches = new ArrayList<>();
@@ -85,9 +78,7 @@ final class DesignConstructors {
                 + " constructors take these parameters; keep only one of " + signatures);
     }
 
-    /** Extracts the arguments from a design's name. For {@code Pool(8, true)}, returns "8" and "true". */
     private static List<String> splitArguments(String name) throws DesignException {
-        // Remove the spaces around parentheses and commas.
         String list = DesignParameters.parameterListOf(name).replaceAll(" *([(,)]) *", "$1");
         if (list.isEmpty() || list.equals("()")) {
             return List.of();
@@ -101,7 +92,6 @@ final class DesignConstructors {
         return List.of(list.substring(1, list.length() - 1).split(","));
     }
 
-    /** Converts the texts to the types of the constructor's parameters. Returns null if they do not fit. */
     private static @Nullable List<Object> parseArguments(Constructor<?> constructor, List<String> values) {
         if (constructor.getParameterCount() != values.size()) {
             return null;
@@ -121,7 +111,6 @@ final class DesignConstructors {
         if (type.isEnum()) {
             return enumConstantsByName(type).get(text);
         }
-        // The wrapper class of a primitive type, such as Integer for int. Any other type stays as it is.
         Class<?> boxed = MethodType.methodType(type).wrap().returnType();
         Function<String, @Nullable Object> parser = PARSERS.get(boxed);
         try {
@@ -144,7 +133,6 @@ final class DesignConstructors {
         return byName;
     }
 
-    /** Describes a constructor's parameters for a message, such as {@code (int,EAGER|LAZY)}. */
     private static String signature(Constructor<?> constructor) {
         StringJoiner types = new StringJoiner(",", "(", ")");
         for (Class<?> type : constructor.getParameterTypes()) {

@@ -11,10 +11,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.List;
 
 /**
- * Creates instances of a user's design (the implementation under test). Every kernel gets an instance of its own.
- *
- * @param arguments the arguments of the constructor
- * @param argumentText the arguments in canonical form, such as {@code (8,true)}; empty if there are none
+ * Creates a design's instance for each kernel. {@code argumentText} is canonical, such as {@code (8,true)}, or empty.
  */
 record DesignInstantiator(Constructor<?> constructor, List<Object> arguments, String argumentText) {
     /** @throws DesignException if the constructor fails or cannot be called */
@@ -31,7 +28,6 @@ record DesignInstantiator(Constructor<?> constructor, List<Object> arguments, St
         }
     }
 
-    /** Creates an instance for a caller that cannot throw a checked exception. A failure is a {@link BadInput}. */
     DesignHooks newInstanceUnchecked() {
         try {
             return newInstance();

@@ -15,25 +15,16 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Helps {@link UserDesign} to load and check the class of a user's design (the implementation under test), and builds
- * the error messages. A design implements interfaces of <em>hooks</em>, which are methods that the modelled kernel
- * calls.
- */
+/** Loads and checks a design's class, and builds the error messages. */
 final class DesignLoadSteps {
     private DesignLoadSteps() {}
 
-    /**
-     * Loads and initialises the requested class.
-     *
-     * @throws DesignException if the class is missing, fails to initialise, or implements no interface of hooks
-     */
+    /** @throws DesignException if the class is missing, fails to initialise, or implements no interface of hooks */
     static Class<?> loadClass(DesignRequest request, DesignClassLoader loader) throws DesignException {
         String name = request.name();
         String className = request.className();
-        // Instrument the design's classes for line coverage. This must happen before any of them is loaded.
+        // This must happen before any of the design's classes is loaded.
         loader.lineCoverage().instrumentReachableClasses(className, loader::ownClassFile);
-        // Suppress what the design prints to System.out and System.err.
         DesignOutput.intercept();
         Class<?> type;
         try {
@@ -55,10 +46,7 @@ final class DesignLoadSteps {
         return type;
     }
 
-    /**
-     * Rejects a class that lacks a required hook. This happens if the class was compiled for an earlier version of
-     * pagetwin.
-     */
+    /** A hook is missing if the class was compiled for an earlier version of pagetwin. */
     static void requireAllHooks(Class<?> type) throws DesignException {
         for (Method hook : type.getMethods()) {
             // A concrete class has an abstract method only if the method was added to an interface afterwards.
@@ -69,28 +57,21 @@ final class DesignLoadSteps {
         }
     }
 
-    /**
-     * Turns something that was thrown while a design was loaded into an error message for the user. If pagetwin's own
-     * code is to blame, rethrows it instead.
-     */
+    /** Rethrows the failure if pagetwin's own code is to blame. */
     static DesignException explainLoadFailure(String name, Throwable e) {
         Throwable failure = CaughtExceptions.findRealFailure(e);
         if (!isThrownInDesign(failure) && !(failure instanceof LinkageError)) {
-            // The design's code was not running, so the bug is pagetwin's.
             throw CaughtExceptions.rethrow(failure);
         }
         return new DesignException("design " + name + ": cannot be loaded: " + ThrowSites.describe(failure));
     }
 
-    /** Whether the failure's stack trace has a frame in the user's code. */
     static boolean isThrownInDesign(Throwable failure) {
         return ThrowSites.hasSiteInDesign(failure);
     }
 
     /**
-     * Analyses the bytecode of {@code leakedTags}, the hook with which a design reports its own leaks. The design may
-     * inherit that hook from one of pagetwin's classes. So the analysis gets the class files of all the design's
-     * superclasses, as well as the user's own classes.
+     * The design may inherit {@code leakedTags} from a class of pagetwin, so the analysis gets all superclasses too.
      */
     static LeakCheckCode analyseLeakCheck(Class<?> design, DesignClassLoader loader) {
         Set<String> superclasses = new HashSet<>();

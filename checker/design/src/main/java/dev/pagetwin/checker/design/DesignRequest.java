@@ -15,30 +15,23 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says which design (an implementation under test) to load, and where its class is.
- *
- * @param name the full name of the class, followed by its constructor's arguments, if any: {@code example.Pool(8,true)}
- * @param classpath where to look besides pagetwin itself: jar files and directories
- * @param source the Java file from which pagetwin has compiled the class; null if the design was given as a class
- * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
+ * Says which design to load: {@code name} is such as {@code example.Pool(8,true)}. {@code source} is null if it was
+ * given as a class, and {@code testLoader} is null outside a JUnit test.
  */
 record DesignRequest(
         String name,
         List<Path> classpath,
         @Nullable DesignSource source,
         @Nullable ClassLoader testLoader) {
-    /** A request for a design that was compiled from source. {@code argumentText} is text such as {@code (8,true)}. */
     static DesignRequest forSource(DesignSource source, String argumentText) {
         return new DesignRequest(source.className() + argumentText, source.classpath(), source, /* testLoader= */ null);
     }
 
-    /** A request to reload a class that a JUnit test has already loaded, with the arguments of its constructor. */
     static DesignRequest forLoadedClass(Class<?> type, List<?> arguments) throws DesignException {
         String name = type.getName() + DesignConstructors.formatArguments(type, arguments);
         return new DesignRequest(name, classpathOf(type), /* source= */ null, loaderOf(type));
     }
 
-    /** The jar or directory from which a class was loaded; an empty list if that is not known. */
     private static List<Path> classpathOf(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL location = source == null ? null : source.getLocation();
@@ -53,12 +46,11 @@ record DesignRequest(
         return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
     }
 
-    /** The full name of the class, without the constructor's arguments. */
     String className() {
         return DesignParameters.withoutParameters(name);
     }
 
-    /** Creates the design's class loader. The loader stays open, since the design may load classes at any step. */
+    /** The loader stays open, since the design may load classes at any step. */
     DesignClassLoader newLoader() throws DesignException {
         ClassLoader parent = testLoader != null ? testLoader : loaderOf(DesignRequest.class);
         return new DesignClassLoader(className(), urls(classpath), parent);

@@ -15,23 +15,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * The result of compiling a design (an implementation under test) that the user has given as a Java source file. The
- * class files are in a temporary directory, which is deleted by {@link #discard}, or else when the JVM ends.
- *
- * <p>The static methods parse the value of {@code --design}, and compile the file. The value is a path, optionally
- * followed by parameters for the constructor, as in {@code src/Pool.java(8,true)}.
- *
- * @param file the absolute path of the Java file
- * @param className the full name of the class that the file is named after
- * @param classes the temporary directory with the class files
- * @param libraries the user's class path
- * @param directories where the compiler has looked for sources, beginning with the file's own directory
+ * A design that was compiled from a Java file. {@code classes} is a temporary directory, which {@link #discard} or the
+ * end of the JVM deletes. {@code directories} are those that javac searched, the file's own first.
  */
 public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
-    /** Matches {@code src/Pool.java}, and also such a path followed by "(" and any text without a slash. */
     private static final Pattern JAVA_FILE_AND_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
 
-    /** Matches a Java identifier followed by {@code .java}. */
     private static final Pattern FILE_OF_CLASS =
             Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
 
@@ -39,7 +28,6 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
 
     private static final int MAX_BYTES = 4 << 20;
 
-    /** The temporary directories that are not deleted yet. */
     private static final Set<Path> UNDELETED_DIRECTORIES = ConcurrentHashMap.newKeySet();
 
     static {
@@ -47,14 +35,11 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
         Runtime.getRuntime().addShutdownHook(new Thread(deleteAll, "classes end"));
     }
 
-    /** Whether the value of {@code --design} names a Java file, with or without parameters. */
     public static boolean namesJavaFile(String design) {
         return JAVA_FILE_AND_PARAMETERS.matcher(design).matches();
     }
 
-    /**
-     * Returns {@code src/Pool.java} for {@code src/Pool.java(8,true)}. The text must satisfy {@link #namesJavaFile}.
-     */
+    /** Returns {@code src/Pool.java} for {@code src/Pool.java(8,true)}. Requires {@link #namesJavaFile}. */
     public static Path fileIn(String design) {
         return Path.of(
                 design.substring(0, design.length() - parametersIn(design).length()));
@@ -95,10 +80,8 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     }
 
     /**
-     * Compiles a file, together with the other source files that it refers to.
+     * {@code searched} gets each directory that javac searches, before any file in it is read.
      *
-     * @param searched is called with each directory in which the compiler looks for sources, before the compiler reads
-     *     any file in that directory
      * @throws BadInput as {@link #requireCompilable} does, or if the file does not declare a class that can be a design
      * @throws JavacError if javac finds an error
      */
@@ -147,14 +130,13 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
         }
     }
 
-    /** The class path on which the design runs. */
     public List<Path> classpath() {
         List<Path> entries = new ArrayList<>(List.of(classes));
         entries.addAll(libraries);
         return entries;
     }
 
-    /** Deletes the classes. No design that was loaded from them may run afterwards. */
+    /** No design that was loaded from these classes may run afterwards. */
     public void discard() {
         delete(classes);
     }

@@ -18,23 +18,15 @@ import javax.tools.StandardLocation;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The file manager through which javac, run by {@link DesignCompiler}, finds the other sources that a user's Java file
- * refers to. Sources in the same package are looked up in the file's directory. Sources in other packages are looked up
- * below the root of the source tree. For the file {@code src/com/arm/Pool.java} in the package {@code com.arm}, the
- * root is {@code src}. If the file's directories do not match its package, there is no root, and other packages are not
- * found.
+ * Finds the other sources of a design for javac: its package in the file's directory, and others below the root, which
+ * is {@code src} for {@code src/com/arm/Pool.java}. If the directories do not match the package, there is no root.
  */
 final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
-    /** The directory of the user's file. */
     private final Path directory;
 
-    /** The package of the user's file. */
     private final String designPackage;
-    /** The root of the source tree, or null if there is none. */
     private final @Nullable Path root;
-    /** Is called with each directory in which javac looks for sources. */
     private final Consumer<Path> searched;
-    /** The full class name of each source that was given to javac. */
     private final Map<JavaFileObject, String> classNames = new IdentityHashMap<>();
 
     DesignSourceTree(StandardJavaFileManager files, Path directory, String designPackage, Consumer<Path> searched) {
@@ -45,10 +37,6 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
         this.searched = searched;
     }
 
-    /**
-     * The root of the source tree, such as {@code src} for {@code src/com/arm} and the package {@code com.arm}.
-     * Null if the directories are not named after the package.
-     */
     private static @Nullable Path rootAbove(Path directory, String packageName) {
         if (packageName.isEmpty()) {
             return directory;
@@ -59,7 +47,6 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
                 : null;
     }
 
-    /** The directory in which to look for a package's sources; null if they are not to be looked for. */
     private @Nullable Path directoryOf(String packageName) {
         if (packageName.equals(designPackage)) {
             return directory;

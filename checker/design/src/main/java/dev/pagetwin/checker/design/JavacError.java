@@ -2,10 +2,7 @@ package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
 
-/**
- * The source of a design does not compile. The lines are javac's, and editors can read them if they are printed
- * unchanged.
- */
+/** A design does not compile. The lines are javac's, and editors can read them if they are printed unchanged. */
 public final class JavacError extends BadInput {
     private static final long serialVersionUID = 1;
 

@@ -24,7 +24,7 @@ import java.util.List;
 
 /** Finds a short run after which a design's field is not as at boot, for the report of an INCONCLUSIVE check. */
 final class LeftoverRun {
-    /** The search has its own seed, so each front end shows the same run. It normally ends within its first runs. */
+    /** A seed of its own, so that each front end shows the same run. */
     private static final long SEED = 0;
 
     private static final long MAX_STEPS = 300_000;
@@ -32,11 +32,7 @@ final class LeftoverRun {
 
     private LeftoverRun() {}
 
-    /**
-     * The steps, and how the fields differ after them. Empty if the search finds no such run.
-     *
-     * @param strict the design, with its leftovers reported as leaks
-     */
+    /** {@code strict} is the design with its leftovers reported as leaks. Empty if no run is found. */
     static List<String> describe(Design strict) {
         RunSchedule schedule =
                 new RunSchedule(strict, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());

@@ -4,11 +4,7 @@ import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.lines.ClassBytes;
 import java.net.URL;
 
-/**
- * Defines the classes of the libraries that a user's design (the implementation under test) uses, on behalf of a
- * {@link DesignClassLoader}. Because this is a separate loader, the name of a class's loader tells whether the class
- * belongs to a library or to the design itself.
- */
+/** Defines a design's library classes. It is separate so that a loader's name tells them from the design's own. */
 final class LibraryLoader extends ClassLoader {
     static {
         registerAsParallelCapable();
@@ -22,8 +18,7 @@ final class LibraryLoader extends ClassLoader {
     }
 
     /**
-     * Leaves every request to the design's loader. That loader does the locking, and calls {@link #define} if the class
-     * belongs to a library.
+     * The design's loader does the locking, and calls {@link #define} for a library's class.
      *
      * @throws ClassNotFoundException if the design's loader does not find the class
      */
@@ -32,7 +27,6 @@ final class LibraryLoader extends ClassLoader {
         return designLoader.loadClass(name, resolve);
     }
 
-    /** Defines a class, with guards that stop endless loops and calls such as {@code System.exit}. */
     Class<?> define(String name, URL file) {
         Class<?> alreadyDefined = findLoadedClass(name);
         if (alreadyDefined != null) {

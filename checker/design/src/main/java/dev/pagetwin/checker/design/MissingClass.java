@@ -19,17 +19,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class MissingClass {
     private MissingClass() {}
 
-    /**
-     * Returns the most helpful reason, as the end of an error message. The possible reasons are tried in this order:
-     *
-     * <ol>
-     *   <li>A jar is damaged.
-     *   <li>A class path entry names a package's directory, and not the directory above the packages.
-     *   <li>The class is in another package.
-     *   <li>The source file is there, but was not compiled.
-     *   <li>The name is misspelt.
-     * </ol>
-     */
     static String explain(String className, List<Path> classpath) {
         List<String> classes = new ArrayList<>();
         for (Path entry : classpath) {
@@ -81,7 +70,6 @@ final class MissingClass {
         return false;
     }
 
-    /** The full names of the classes in a directory or jar, without those of pagetwin and Eclipse Collections. */
     private static List<String> classesIn(Path entry) throws IOException {
         List<String> files;
         if (Files.isDirectory(entry)) {
@@ -100,10 +88,8 @@ final class MissingClass {
                 .toList();
     }
 
-    /** Finds a source file on the class path that may declare the class; null if there is none. */
     private static @Nullable Path sourceOf(String className, List<Path> classpath) {
-        // A nested class is in the file of its outermost class, so try each part of the name. For "arm.Pool$Entry",
-        // these are arm.java, Pool.java and Entry.java.
+        // A nested class is in the file of its outermost class, so try each part of the name.
         List<String> fileNames =
                 Stream.of(className.split("[.$]")).map(part -> part + ".java").toList();
         return classpath.stream()

@@ -19,15 +19,11 @@ final class UnchangedClasses {
 
     private UnchangedClasses() {}
 
-    /**
-     * Whether pagetwin itself works with objects of this class. The user's code must then use pagetwin's copy of the
-     * class, even if the user's class path has one too.
-     */
+    /** pagetwin works with objects of these classes, so the design must use pagetwin's copy, even if it has its own. */
     static boolean isShared(String className) {
         return SHARED_PACKAGES.stream().anyMatch(className::startsWith);
     }
 
-    /** Whether the class belongs to a logging framework or a test library. */
     static boolean isTool(String className) {
         return Loggers.isInFramework(className) || TEST_TOOL_PACKAGES.stream().anyMatch(className::startsWith);
     }

@@ -29,21 +29,10 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A design (an implementation under test) that a user has written as a Java class. The class supplies only
- * <em>hooks</em>, which are methods that the modelled kernel calls. The rest of that kernel is pagetwin's own
- * implementation. The class implements one or more of these interfaces:
- *
- * <ul>
- *   <li>{@link ArchHooks} saves and restores arm64's memory tags when pages are swapped.
- *   <li>{@link PageTableHooks} changes page tables.
- *   <li>{@link TagStorageHooks} manages tag storage, which is the memory that holds the tags.
- * </ul>
- *
- * <p>The static methods load a design through {@link UserDesignLoader}. Each {@link #boot} then creates a new instance
- * of the class, in a new kernel. The remaining methods answer the checker's questions about the design.
+ * A design that a user has written as a Java class with {@link ArchHooks}, {@link PageTableHooks} or
+ * {@link TagStorageHooks}. Each {@link #boot} creates a new instance in a new kernel.
  */
 public final class UserDesign implements Design {
-    /** How many source lines {@link #exceptionForUnrepeatedFailure} names. */
     private static final int SUSPECT_LINES_SHOWN = 3;
 
     private final DesignRequest request;
@@ -52,12 +41,9 @@ public final class UserDesign implements Design {
     private final DesignClassLoader loader;
     private final Class<? extends DesignHooks> type;
 
-    /** The constructor's arguments as text, such as {@code (8,true)}; empty if there are none. */
     private final String argumentText;
 
-    /** Which hooks the design has, and how they are configured. */
     private final DesignTraits traits;
-    /** Looks for leaks in the design's fields, and knows the design's own properties. */
     private final Inspector inspector;
 
     private final UserDesignBooter booter;
@@ -80,10 +66,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Loads a design.
+     * {@code name} is such as {@code example.Pool(8,true)}. {@code classpath} is searched besides pagetwin's own.
      *
-     * @param name the full name of the class, and its parameters if it has any: {@code example.Pool(8,true)}
-     * @param classpath where to look besides pagetwin itself: jar files and directories
      * @throws DesignException if there is no such class, or it is not a design
      * @throws Unsupported if the design has static state, or is not deterministic
      * @throws BadInput if the design declares a correctness property of its own, and the declaration is malformed
@@ -93,20 +77,12 @@ public final class UserDesign implements Design {
         return UserDesignLoader.load(request);
     }
 
-    /**
-     * Loads a design that was compiled from its source.
-     *
-     * @param parameters such as {@code (8,true)}, or empty
-     * @throws DesignException as {@link #load(String, List)} does
-     */
+    /** @throws DesignException as {@link #load(String, List)} does */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
         return UserDesignLoader.load(DesignRequest.forSource(source, parameters));
     }
 
     /**
-     * Reloads a class that a JUnit test has already loaded.
-     *
-     * @param parameters the arguments of its constructor
      * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
      *     with these parameters
      * @throws BadInput if the test has set a static field that the design reads
@@ -115,11 +91,7 @@ public final class UserDesign implements Design {
         return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters));
     }
 
-    /**
-     * Reloads a class that a JUnit test has already loaded, and whose constructor takes no arguments.
-     *
-     * @throws DesignException as {@link #of(Class, List)} does
-     */
+    /** @throws DesignException as {@link #of(Class, List)} does */
     public static UserDesign of(Class<?> type) throws DesignException {
         return of(type, List.of());
     }
@@ -129,28 +101,22 @@ public final class UserDesign implements Design {
         return type.getName() + argumentText;
     }
 
-    /**
-     * Closes the jars of the class path, since Java would otherwise keep reading their old contents after they are
-     * rebuilt. The design must not run afterwards.
-     */
+    /** Java would otherwise keep reading a rebuilt jar's old contents. The design must not run afterwards. */
     public void closeJars() {
         loader.closeJars();
     }
 
-    /** The Java file that pagetwin has compiled; null if the design was given as a class. */
     public @Nullable DesignSource source() {
         return source;
     }
 
-    /** The design's class, as it was loaded for the run. */
     public Class<? extends DesignHooks> type() {
         return type;
     }
 
     /**
-     * The class path with which another process can repeat this run. It includes the entries of the parent loader,
-     * which in a JUnit test has many jars. The parent's jars are included only if the design has used a class from a
-     * jar.
+     * The class path with which another process can repeat this run. In a JUnit test the parent loader has many jars,
+     * so they are included only if the design has used a class from a jar.
      */
     public List<Path> classpath() {
         Stream<Path> inherited = DesignClassPath.entriesOf(loader.getParent()).stream()
@@ -158,7 +124,6 @@ public final class UserDesign implements Design {
         return Stream.concat(classpath.stream(), inherited).toList();
     }
 
-    /** The lines of the design that have run since it was loaded. */
     public LineCoverage lineCoverage() {
         return loader.lineCoverage();
     }
@@ -167,19 +132,16 @@ public final class UserDesign implements Design {
         return inspector.fieldsWithLeftovers();
     }
 
-    /** Tells the reports where the user's class has come from. */
     @Override
     public DesignOrigin origin() {
         return new UserOrigin(this);
     }
 
-    /** Lets the checker observe the design's hook calls, output and line coverage while it runs. */
     @Override
     public DesignProbe probe() {
         return new UserProbe(this);
     }
 
-    /** Says what the runs have left untested in the user's class. */
     @Override
     public DesignScope scope() {
         return new UserScope(
@@ -191,22 +153,17 @@ public final class UserDesign implements Design {
         return booter.designName();
     }
 
-    /** Returns the kernel's configuration (its profile), changed to match how this design saves and zeroes tags. */
     @Override
     public Profile adaptProfile(Profile profile) {
         return traits.adjustProfile(profile);
     }
 
-    /**
-     * Whether the design's only state is one set of saved tags per swap slot. Always false, since pagetwin cannot know
-     * how a user's design stores its tags.
-     */
+    /** pagetwin cannot know how a user's design stores its tags. */
     @Override
     public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 
-    /** Whether the author declares that renumbering processes, pages or swap slots does not change the behaviour. */
     @Override
     public boolean declaresSymmetry() {
         return type.isAnnotationPresent(Symmetric.class);
@@ -218,13 +175,11 @@ public final class UserDesign implements Design {
         return true;
     }
 
-    /** Whether the design does nothing but store the tags of swapped-out pages. */
     @Override
     public boolean onlyStoresSwapTags() {
         return !traits.hasPageTableHooks() && !traits.hasTagStorageHooks();
     }
 
-    /** Why the design cannot be tested on a machine of this size and configuration; null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         return traits.skipReason(bounds);
@@ -236,9 +191,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The CPU models to test. They differ in their break-before-make level, which says when a PTE must be invalidated
-     * before it is changed, and in whether hardware sets the dirty state. That matters only to page table hooks. If a
-     * design never asks for the level, testing it at the strictest level suffices.
+     * CPUs differ in break-before-make level and hardware dirty state, which matter only to page table hooks. If a
+     * design never asks for the level, the strictest suffices.
      */
     @Override
     public List<Cpu> cpus() {
@@ -253,11 +207,7 @@ public final class UserDesign implements Design {
         return traits.triesLocks();
     }
 
-    /**
-     * Returns the error for a failure that does not repeat with the same steps. The message names identity hash codes
-     * as the likely cause. It leaves out random numbers, clocks and threads, since pagetwin stops a design at the
-     * usual calls for these.
-     */
+    /** Blames identity hash codes, since the guards already stop the usual random numbers, clocks and threads. */
     @Override
     public RuntimeException exceptionForUnrepeatedFailure() {
         Set<String> linesWithIdentityHashes = loader.linesWithIdentityHashes;
@@ -285,8 +235,6 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Boots a kernel with a new instance of the design, on a machine of the given size and configuration.
-     *
      * @throws BadInput if the design's constructor fails, or if a hook fails while the kernel boots
      * @throws RuntimeException if pagetwin's own code fails
      */
@@ -295,7 +243,6 @@ public final class UserDesign implements Design {
         return booter.boot(bounds, /* recorder= */ null);
     }
 
-    /** Like {@link #boot}, but records each call of a hook, so that the report of a failure can list the calls. */
     Kernel bootWithRecorder(Bounds bounds, HookRecorder recorder) {
         return booter.boot(bounds, recorder);
     }

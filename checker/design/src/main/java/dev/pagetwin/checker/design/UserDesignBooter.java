@@ -18,16 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Boots modelled kernels for a {@link UserDesign}, the user's class under test. Each kernel gets a new instance of that
- * class, and calls its methods, the <em>hooks</em>. The rest of the kernel is {@link Reference}, pagetwin's own
- * implementation.
- *
- * @param designName the name for messages, such as {@code Pool(8,true)}
- * @param inspector copies the state of an instance when a search needs a snapshot, and looks for leaks in that state
- * @param testStatics refuses the design if a JUnit test has set one of its static fields. The test would have changed
- *     only its own copy of the class, and not the reloaded copy that pagetwin runs
- */
+/** Boots reference kernels, each of which calls the hooks of a new instance of a user's design. */
 record UserDesignBooter(
         String designName,
         DesignInstantiator instantiator,
@@ -39,10 +30,6 @@ record UserDesignBooter(
         return new UserDesignBooter(designName, instantiator, inspector, testStatics, /* failsOnLeftovers= */ true);
     }
     /**
-     * Boots a kernel.
-     *
-     * @param bounds the size and configuration of the modelled machine
-     * @param recorder records each call of a hook; null to record nothing
      * @throws BadInput if the design's constructor fails, a hook fails at boot, or a test has set a static field
      * @throws RuntimeException if pagetwin's own code fails
      */
@@ -67,14 +54,10 @@ record UserDesignBooter(
     }
 
     private Kernel bootInstance(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
-        // A service is an object of the kernel to which the design may keep a reference. The inspector needs a list of
-        // the services, so that it does not copy them as part of the design's state.
+        // The inspector must know the services, so that it does not copy them as part of the design's state.
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
-        // Paths is the table from which the kernel creates its parts. In this table, the parts that change page tables
-        // or manage the memory for tags call the design's hooks, if the design has such hooks.
         Paths paths = HookWiring.paths(calledHooks, design.getClass(), services::add);
-        // ArchHooks save and restore tags. If the design lacks them, use pagetwin's own.
         ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooksFor(bounds.profile());
         // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);

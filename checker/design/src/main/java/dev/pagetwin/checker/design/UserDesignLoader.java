@@ -28,7 +28,7 @@ final class UserDesignLoader {
 
     private static UserDesign inspect(DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator)
             throws DesignException {
-        // No kernel uses this instance. It only tells which hooks the design has, and how they are configured.
+        // No kernel uses this instance. It only tells the design's traits.
         DesignHooks sample = instantiator.newInstance();
         loader.loadOwnClasses();
         Class<? extends DesignHooks> type = sample.getClass();
@@ -44,10 +44,8 @@ final class UserDesignLoader {
     }
 
     /**
-     * Creates a check that a JUnit test does not set a static field of the design. Setting such a field is a mistake:
-     * the test changes only its own copy of the class, while pagetwin runs a reloaded copy.
-     *
-     * @param testLoader the class loader of the JUnit test; null outside a test, where there is nothing to check
+     * A JUnit test must not set a design's static field: it would change only its own copy of the class, while pagetwin
+     * runs a reloaded copy.
      */
     private static TestStaticsCheck watchStaticFields(
             Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {

@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Says where the code of a user's design (the implementation under test) comes from. Reports use this to find the
- * design's source files, and to print a command that loads the design again.
- */
+/** Lets reports find a design's sources, and print a command that loads it again. */
 final class UserOrigin implements DesignOrigin {
     private final UserDesign design;
 
@@ -43,22 +40,17 @@ final class UserOrigin implements DesignOrigin {
         return SourceFileSearch.findNearClass(design.type(), design.classpath(), file);
     }
 
-    /** The directories from which the design was compiled; none if the user gave a compiled class. */
     private List<Path> sourceDirectories() {
         DesignSource source = design.source();
         return source == null ? List.of() : source.directories();
     }
 
-    /**
-     * The command-line arguments that load the design again: from its source file if the user gave one, else by class.
-     */
     @Override
     public List<String> loadArguments() {
         DesignSource source = design.source();
         if (source == null) {
             return arguments(design.fullName(), design.classpath());
         }
-        // The constructor's parameters as text, such as "(8,true)"; empty if there are none.
         String parameters = DesignParameters.parameterListOf(design.name());
         return arguments(source.file() + parameters, source.libraries());
     }
@@ -75,29 +67,19 @@ final class UserOrigin implements DesignOrigin {
         return arguments;
     }
 
-    /**
-     * A hash that changes whenever the running code of the design does. pagetwin rewrites the design's bytecode, so the
-     * hash also covers the classes that do the rewriting.
-     */
+    /** pagetwin rewrites the design's bytecode, so the hash also covers the classes that do the rewriting. */
     @Override
     public String digest() {
         List<Path> rewritingCode = ClassFiles.locationsOf(UserDesign.class);
         return Digest.of(design.fullName(), ClassFiles.digest(rewritingCode), ClassFiles.digest(design.classpath()));
     }
 
-    /**
-     * Called if the user's design has the same name as one of pagetwin's built-in or sample designs. Returns another
-     * name to write in a counterexample, so that a replay does not pick that design.
-     */
+    /** Another name for counterexamples, so that a replay does not pick a built-in or sample design of this name. */
     @Override
     public String resolveNameClash(String name) {
         return "my-" + name;
     }
 
-    /**
-     * Why {@code explore --symmetry} cannot merge states that differ only in how pages, slots or processes are
-     * numbered.
-     */
     @Override
     public String whySymmetryIsOff() {
         return "the design does not declare @Symmetric";

@@ -13,19 +13,10 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Lets the checker observe a user's design (the implementation under test) while it runs. The checker can see which of
- * the design's methods the modelled kernel calls, what the design prints, and which of its lines have run.
- */
 final class UserProbe implements DesignProbe {
     private final UserDesign design;
 
-    /**
-     * What one worker process has learnt about the design, when a search is spread over a cluster.
-     *
-     * @param lines which lines of the design have run
-     * @param fieldsWithLeftovers the design's fields that may leak: they still held objects after all pages were freed
-     */
+    /** What one worker of a cluster has learnt. A field with leftovers held objects after all pages were freed. */
     private record WorkerCoverage(LineHits lines, Set<String> fieldsWithLeftovers) implements Serializable {}
 
     UserProbe(UserDesign design) {
@@ -37,7 +28,6 @@ final class UserProbe implements DesignProbe {
         return true;
     }
 
-    /** Returns a tracer that boots a kernel of the given size, and records that kernel's calls of the design. */
     @Override
     public CallTracer newTracer(Bounds bounds) {
         return new HookRecorder(bounds, recorder -> design.bootWithRecorder(bounds, recorder));
@@ -49,7 +39,6 @@ final class UserProbe implements DesignProbe {
         return FieldWriteFinder.lineOf(design.type(), hook, change);
     }
 
-    /** Runs the steps again, and shows what the design prints in them. During a search, that output is suppressed. */
     @Override
     public void showOutputOf(Runnable steps) {
         DesignOutput.rerunAndPrint(steps);
@@ -60,7 +49,6 @@ final class UserProbe implements DesignProbe {
         return design.lineCoverage().notes();
     }
 
-    /** Called in a worker process. The coordinating process passes the result to {@link #mergeCoverage}. */
     @Override
     public Serializable exportCoverage() {
         return new WorkerCoverage(design.lineCoverage().hits(), Set.copyOf(design.fieldsWithLeftovers()));

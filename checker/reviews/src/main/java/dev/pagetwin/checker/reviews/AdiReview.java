@@ -9,13 +9,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.util.List;
 
-/**
- * The review of the series that saves SPARC ADI tags across swap and migration.
- *
- * <p>Each question names a <em>property</em> that must hold, such as {@code "NoLostTags"}, and a <em>preset</em>, the
- * small machine to search. {@code uncovering} takes both from the known bug that it names. {@link Concern} explains the
- * kinds of question. {@code Designs.reference()} is pagetwin's own implementation.
- */
+/** The review of the series that saves SPARC ADI tags across swap and migration. */
 final class AdiReview {
     private AdiReview() {}
 

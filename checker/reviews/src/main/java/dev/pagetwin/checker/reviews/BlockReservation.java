@@ -12,19 +12,10 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Checks the arithmetic of the arm64 patch series for dynamic tag storage. That series lends the RAM that holds MTE
- * tags to programs, and reserves it again when a tagged page needs it.
- *
- * <p>A <em>region</em> is a range of data pages, with the <em>tag storage pages</em> that hold their tags. Each tag
- * storage page covers 32 data pages ({@link Region#RATIO}). Tag storage is reserved in <em>blocks</em> of one or more
- * such pages.
- *
- * <p>When 2^order data pages are allocated, the kernel computes the range of blocks to reserve. Each version of the
- * series has its own {@link Formula} for that. This class compares what each formula reserves with what is really
- * needed, for a few single allocations ({@link #questions}). {@link ReservationGrid} does so for all orders.
+ * Checks the arithmetic of the arm64 series for dynamic tag storage. Each version has a {@link Formula} for the blocks
+ * that an allocation reserves, which this class compares with those really needed, for a few {@link #questions}.
  */
 public final class BlockReservation {
-    /** The name of this check on the command line. */
     public static final String NAME = "tag-storage";
 
     /**
@@ -37,24 +28,16 @@ public final class BlockReservation {
             new Formula("v3", RfcBlockRange.V3::new),
             new Formula("ours", BlockRange::new));
 
-    /** PFN 16. A region that starts here is unaligned, since each tag storage page covers 32 data pages. */
+    /** A region that starts here is unaligned, since each tag storage page covers 32 data pages. */
     static final int UNALIGNED_START = Region.RATIO / 2;
 
     private BlockReservation() {}
 
-    /**
-     * A named formula for the range of tag blocks to reserve.
-     *
-     * @param rangeFactory creates the object that computes the formula for a region
-     */
     public record Formula(String name, Function<TagRegion, BlockRange> rangeFactory) {
-        /** The object that computes this formula for a region. */
         public BlockRange rangeIn(Region region) {
-            // Reference.region() converts the specification's Region into the implementation's TagRegion.
             return rangeFactory.apply(Reference.region(region));
         }
 
-        /** Compares the blocks that this formula reserves for an allocation with the blocks that it needs. */
         public Reserved reservationFor(Region region, int firstPfn, int pages) {
             BlockRange range = rangeIn(region);
             int firstBlock = range.first(firstPfn);
@@ -76,28 +59,14 @@ public final class BlockReservation {
         }
     }
 
-    /**
-     * The accuracy of a reservation.
-     *
-     * @param blocks blocks reserved
-     * @param missing blocks needed but not reserved
-     * @param surplus blocks reserved but not needed
-     */
+    /** Counts blocks: those reserved, those needed but not reserved, and those reserved but not needed. */
     public record Reserved(int blocks, int missing, int surplus) {
-        /** Whether exactly the needed blocks are reserved. */
         public boolean isExact() {
             return missing == 0 && surplus == 0;
         }
     }
 
-    /**
-     * A review question about one allocation.
-     *
-     * @param regionStart the region's first data PFN
-     * @param regionPages the number of data pages in the region
-     * @param pagesPerBlock the tag storage pages in a block
-     * @param firstPfn the allocation's first PFN
-     */
+    /** A review question about one allocation. The region's start and size are those of its data pages. */
     public record Question(
             String question, int regionStart, int regionPages, int pagesPerBlock, int order, int firstPfn) {
         private Region region() {
@@ -108,17 +77,14 @@ public final class BlockReservation {
             return 1 << order;
         }
 
-        /** How many pages of tag storage are needed. */
         public int neededPages() {
             return pagesPerBlock * Blocks.of(region(), firstPfn, pages()).count();
         }
 
-        /** The reservation that a formula makes for this allocation. */
         public Reserved reservationBy(Formula formula) {
             return formula.reservationFor(region(), firstPfn, pages());
         }
 
-        /** How many of the pages that a formula reserves lie beyond the end of the region's tag storage. */
         public int pagesPastEnd(Formula formula) {
             Region region = region();
             BlockRange range = formula.rangeIn(region);
@@ -129,7 +95,7 @@ public final class BlockReservation {
         }
     }
 
-    /** The questions. The first comes from the review of v2. */
+    /** The first question comes from the review of v2. */
     public static List<Question> questions() {
         return List.of(
                 new Question(
@@ -172,7 +138,6 @@ public final class BlockReservation {
     /** A region of data pages, followed by just enough blocks of tag storage. */
     static Region region(int start, int pages, int pagesPerBlock) {
         int dataPagesPerBlock = Region.RATIO * pagesPerBlock;
-        // Round up.
         int blocks = Math.ceilDiv(pages, dataPagesPerBlock);
         int tagStart = start + pages;
         int tagPages = blocks * pagesPerBlock;

@@ -8,9 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A reviewer's question about a patch series.
  *
- * @param question a short paraphrase
  * @param property the invariant at risk
- * @param preset the name of the model configuration to search
  * @param bug the bug that the question uncovers, or null
  * @param asPosted for a question without a bug, whether to search the unfixed series. That is possible if the preset
  *     reaches none of the series' bugs
@@ -21,7 +19,6 @@ public record Concern(
         String preset,
         @Nullable SeededBug bug,
         boolean asPosted) {
-    /** A question that uncovers a bug. */
     Concern(String question, SeededBug bug) {
         this(question, bug.property(), bug.preset(), bug, /* asPosted= */ false);
     }
@@ -36,17 +33,14 @@ public record Concern(
         return new Concern(question, property, preset, /* bug= */ null, /* asPosted= */ false);
     }
 
-    /** A question that uncovers a known bug. The list of known bugs gives the property and the preset. */
     static Concern uncovering(String question, String bugId) {
         return new Concern(question, Review.requireSeededBug(bugId));
     }
 
     /**
-     * A question that uncovers a bug whose steps might harm a released kernel. Such steps must not be committed
-     * (see counterexamples/README.md), so a search of this design and preset must find them.
+     * For a bug whose steps might harm a released kernel. Such steps must not be committed (see
+     * counterexamples/README.md), so a search of this design and preset must find them.
      *
-     * @param compare {@code STATE} to compare the whole state with the specification's, or {@code RESULTS} to compare
-     *     only the results of steps
      * @param property the check that must fail, or {@link SeededBug#AGREEMENT} if any failure counts
      */
     static Concern uncoveringWithheld(

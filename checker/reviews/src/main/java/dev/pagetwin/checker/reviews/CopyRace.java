@@ -7,22 +7,14 @@ import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import java.util.List;
 
 /**
- * One way to handle a race from the review of dynamic tag storage, and whether it is correct. In the race, migration
- * allocates an untagged destination, and then mprotect tags the source. {@code copy_highpage} now has tags to copy, but
- * no tag storage to copy them to.
- *
- * @param handling what the copy then does with the tags
- * @param answer the result of a replay or of an exhaustive search
+ * One way to handle a race of dynamic tag storage: migration allocates an untagged destination, and then mprotect tags
+ * the source. {@code copy_highpage} now has tags to copy, but no tag storage to copy them to.
  */
 public record CopyRace(String handling, Answer answer) {
-    /** The question, as the review prints it. */
     public static final String QUESTION =
             "mprotect(PROT_MTE) tags a page after migration has allocated an untagged destination. Does the copy keep the tags?";
 
-    /**
-     * Checks four ways: two that ignore the race, the series' safeguard done right, and that safeguard as v3 has it.
-     * Version 2 is left out, since its other bugs would end the search.
-     */
+    /** Version 2 is left out, since its other bugs would end the search. */
     public static List<CopyRace> checkAllHandlings(ReviewAnswerer answers) {
         SeededBug writes = Review.requireSeededBug("tagstorage-mprotect-race-writes-tags");
         SeededBug skips = Review.requireSeededBug("tagstorage-mprotect-race-loses-tags");

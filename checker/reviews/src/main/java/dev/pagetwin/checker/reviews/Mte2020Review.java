@@ -10,13 +10,8 @@ import dev.pagetwin.checker.model.twin.Compare;
 import java.util.List;
 
 /**
- * The review of the arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE, which
- * breaks this series. The second question is about that change. Other questions that depend on the order use a preset
- * that ends in {@code @linux-5.10}, where the PTE is still set first.
- *
- * <p>Each question names a <em>property</em> that must hold, such as {@code "NoLostTags"}, and a <em>preset</em>, the
- * small machine to search. {@code uncovering} takes both from the known bug that it names. {@link Concern} explains the
- * kinds of question. {@code Designs.reference()} is pagetwin's own implementation.
+ * The review of the arm64 MTE swap series of 2020. Later kernels free the slot before they set the PTE, which breaks
+ * it. So questions that need the old order use a preset that ends in {@code @linux-5.10}.
  */
 final class Mte2020Review {
     private Mte2020Review() {}

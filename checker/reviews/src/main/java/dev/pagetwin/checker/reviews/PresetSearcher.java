@@ -22,24 +22,17 @@ import java.util.Map;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Runs the searches of a {@link ReviewAnswerer}. A search checks a {@link Design}, the model of one version of a patch
- * series, against the specification. It does so in a <em>preset</em>, which is a small machine. It looks either for one
- * known bug (a {@link SeededBug}), or for any failure.
- */
+/** Runs the searches of a {@link ReviewAnswerer}. */
 final class PresetSearcher {
     private static final long SEED = 1;
 
     /** The budget of a random search for one bug. */
     private static final long RANDOM_STEPS = 5_000_000;
 
-    /** Runs an exhaustive search. */
     private final Function<ExplorationSettings, ExplorationResult> explorer;
 
-    /** Tells when the review is interrupted. */
     private final Stop stop;
 
-    /** The cache of {@link #searchForAnyFailure}. */
     private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
 
     private record DesignInPreset(Design design, String preset) {}
@@ -49,14 +42,13 @@ final class PresetSearcher {
         this.stop = stop;
     }
 
-    /** Searches a preset for any failure. Cached, because questions share presets. */
+    /** Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
                 new DesignInPreset(design, preset),
                 _ -> searchExhaustively(searchSettings(design, preset), /* bug= */ null));
     }
 
-    /** Searches the bug's preset for that bug alone. */
     Answer searchForBug(SeededBug bug) {
         boolean mustShowAsWrongResult = bug.compare() == Compare.RESULTS;
         if (mustShowAsWrongResult) {
@@ -69,11 +61,9 @@ final class PresetSearcher {
     }
 
     /**
-     * Searches at random for a bug that must show as a wrong result of a step. An exhaustive search would stop before
-     * that result, at the first wrong internal state.
+     * For a bug that must show as a wrong result: an exhaustive search would stop at the first wrong internal state.
      */
     private Answer searchAtRandom(SeededBug bug) {
-        // The search takes random steps until the bug shows, or the budget is used up.
         SeededBugSearch.SearchedBug result = new SeededBugSearch(SEED, stop)
                 .findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
@@ -84,20 +74,13 @@ final class PresetSearcher {
                 result.counterexample());
     }
 
-    /** The settings for an exhaustive search of a design in a preset. */
     private static ExplorationSettings searchSettings(Design design, String presetName) {
-        // A "profile" says when tags are saved and zeroed. A design may override the preset's profile.
+        // A design may override the preset's profile.
         Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
-        // With symmetry, the search treats states as equal if they differ only in their numbering. That is safe
-        // if the design keeps no other state than the saved tags of each swap slot.
+        // Symmetry is safe if the design keeps no other state than the saved tags of each swap slot.
         return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.addsOnlyTagsPerSlot());
     }
 
-    /**
-     * Runs a search, and turns its failure, if any, into a counterexample.
-     *
-     * @param bug the known bug that the search looks for, or null if it looks for any failure
-     */
     private Answer searchExhaustively(ExplorationSettings settings, @Nullable SeededBug bug) {
         Preset preset = settings.preset();
         Design design = settings.design();
@@ -109,7 +92,6 @@ final class PresetSearcher {
                     design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(settings);
-        // The steps that lead to a failure, or null if the search has found none.
         List<Op> failing = explored.failingSteps();
         Counterexample cex = failing == null
                 ? null

@@ -7,19 +7,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel patch series and the questions that its reviewers asked. {@link ReviewAnswerer} answers the questions by
- * searching the states of the model. {@link #ALL} lists the available reviews.
+ * A kernel patch series and the questions that its reviewers asked.
  *
- * <p>A {@link Design} is the model of one version of the series. A <em>preset</em>, such as {@code "tiny-pair"}, is a
- * small machine to search.
- *
- * @param name the name on the command line
- * @param postedSeries the series as it was posted
- * @param fixedSeries the series with its known bugs fixed. Some questions are checked on it, because a search of the
- *     posted series would stop at a known bug
- * @param proposals the fixes that were proposed during the review. Every question is asked again for each of them
- * @param alternatives designs that should have no bug. They are searched for any failure, once in each preset
- * @param concerns the questions
+ * @param fixedSeries the series with its known bugs fixed, at which a search would otherwise stop
+ * @param proposals the fixes proposed in the review, each of which is asked every question
+ * @param alternatives designs that should have no bug, which are searched once in each preset
  */
 public record Review(
         String name,
@@ -28,7 +20,6 @@ public record Review(
         List<Design> proposals,
         List<Design> alternatives,
         List<Concern> concerns) {
-    /** All available reviews. */
     public static final List<Review> ALL = List.of(AdiReview.create(), Mte2020Review.create(), ContpteReview.create());
 
     static SeededBug requireSeededBug(String id) {
@@ -39,7 +30,6 @@ public record Review(
         return bug;
     }
 
-    /** The review with this name, or null. */
     public static @Nullable Review named(String name) {
         return ALL.stream()
                 .filter(review -> review.name().equals(name))
@@ -52,7 +42,6 @@ public record Review(
         return new Review(name, postedSeries, fixedSeries, proposals, /* alternatives= */ List.of(), concerns);
     }
 
-    /** The distinct presets that the questions use, in question order. */
     public List<String> presets() {
         return concerns.stream().map(Concern::preset).distinct().toList();
     }

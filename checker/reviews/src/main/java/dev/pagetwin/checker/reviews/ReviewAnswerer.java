@@ -22,28 +22,14 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Answers the questions that reviewers asked about a kernel patch series, by checking a model of the series against the
- * specification. A {@link Review} lists the questions, each as a {@link Concern}. A {@link Design} is the model of one
- * version of the series. Each question names a <em>preset</em>, a small machine on which to check it.
- *
- * <p>A question is answered in one of three ways:
- *
- * <ol>
- *   <li>If the question uncovers a known bug (a {@link SeededBug}), the bug's counterexample file in this repository is
- *       replayed.
- *   <li>If that file does not exist, or does not show the bug on this design, the preset is searched for that bug
- *       alone.
- *   <li>If no bug is known, the preset is searched exhaustively for any failure.
- * </ol>
+ * Answers a {@link Review}'s questions. For a known bug it replays the committed counterexample, and if that does not
+ * show the bug, searches for it alone. Otherwise it searches the preset exhaustively for any failure.
  */
 public final class ReviewAnswerer {
     private final PresetSearcher searcher;
     private final Stop stop;
 
-    /**
-     * @param explorer runs an exhaustive search
-     * @param stop interrupts the review. The questions that are still open then get incomplete answers
-     */
+    /** @param stop interrupts the review. The questions that are still open then get incomplete answers */
     public ReviewAnswerer(Function<ExplorationSettings, ExplorationResult> explorer, Stop stop) {
         this.searcher = new PresetSearcher(explorer, stop);
         this.stop = stop;
@@ -52,10 +38,8 @@ public final class ReviewAnswerer {
     /**
      * The result of one question for one design.
      *
-     * @param preset the model configuration searched
      * @param explored states visited, or steps taken at random or replayed
      * @param incompleteBecause why the search is no proof, or null if it is one
-     * @param counterexample the failing trace, or null
      */
     public record Answer(
             Design design,
@@ -64,23 +48,18 @@ public final class ReviewAnswerer {
             @Nullable String incompleteBecause,
             @Nullable Counterexample counterexample) {
 
-        /** Whether the search has covered every state, and has no other gap. */
         public boolean isComplete() {
             return incompleteBecause == null;
         }
 
-        /** Whether there is a counterexample. */
         public boolean foundBug() {
             return counterexample != null;
         }
     }
 
     /**
-     * Answers each question of a review for one design. A question that can pass only once the known bugs are fixed is
-     * checked on the fixed series instead. The questions that a replay can answer go first, since they need no search.
+     * Returns the answers in the order of the questions. {@code listener} gets each at once, those from replays first.
      *
-     * @param listener gets each answer as soon as it is known
-     * @return the answers, in the order of the questions
      * @throws IllegalArgumentException if the review names an unknown preset
      */
     public List<Answer> answerAll(Review review, Design design, BiConsumer<Concern, Answer> listener) {
@@ -110,39 +89,30 @@ public final class ReviewAnswerer {
         if (bug != null) {
             return searcher.searchForBug(bug);
         }
-        // If the preset reaches a known bug of the posted series, a search would stop there. Then asPosted() is false.
+        // asPosted() is false if the preset reaches a known bug, at which a search would stop.
         Design searched = concern.asPosted() ? design : review.fixedSeries();
         return searchForAnyFailure(searched, concern.preset());
     }
 
-    /**
-     * The known bug that a question uncovers, or null if there is none. A bug names the design to check: the posted
-     * series, or a variant of it. To check a proposed fix instead, this method returns a copy of the bug that names the
-     * fix.
-     */
+    /** Null if the question uncovers no known bug. For a proposed fix, a copy of the bug that names that design. */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
         return bug == null || design.equals(review.postedSeries()) ? bug : bug.withDesign(design);
     }
 
-    /** Replays the bug's counterexample file, and searches only if the replay does not show the bug. */
     Answer replayOrSearch(SeededBug bug) {
         Answer replayed = replay(bug);
         return replayed == null ? searcher.searchForBug(bug) : replayed;
     }
 
-    /**
-     * Replays the bug's counterexample file on the design that the bug names. Returns null if there is no such file, or
-     * if the replay does not show the bug.
-     */
+    /** Null if the bug has no counterexample file, or if the replay does not show the bug. */
     private @Nullable Answer replay(SeededBug bug) {
-        // An interrupted review replays nothing. The search that follows then reports the interruption.
+        // An interrupted review replays nothing. The search that follows reports the interruption.
         Counterexample committed = stop.shouldStop() ? null : bug.committedCounterexample();
         if (committed == null) {
             return null;
         }
         Run run = Run.of(committed.bounds(), bug.design(), committed.compare(), committed.ops());
-        // The first check that has failed in the run, or null.
         Divergence divergence = run.divergence();
         if (divergence == null || !bug.isShownBy(divergence)) {
             return null;
@@ -157,7 +127,6 @@ public final class ReviewAnswerer {
                 failure);
     }
 
-    /** Makes a counterexample from {@code run}, which has replayed {@code committed} on another design. */
     private static Counterexample recordAgain(Counterexample committed, Design design, Run run) {
         // On this design fewer steps may be enough, so the new counterexample does not claim to be minimal.
         Minimal unshrunk = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
@@ -172,12 +141,7 @@ public final class ReviewAnswerer {
                 committed.source());
     }
 
-    /**
-     * Checks an alternative design once per preset, counting any failure.
-     *
-     * @param listener gets each answer as soon as it is known
-     * @throws IllegalArgumentException if the review names an unknown preset
-     */
+    /** @throws IllegalArgumentException if the review names an unknown preset */
     public List<Answer> checkAlternative(Review review, Design design, Consumer<Answer> listener) {
         List<Answer> answers = new ArrayList<>();
         for (String preset : review.presets()) {

@@ -13,11 +13,7 @@ import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A Spark plugin that lets a job on an executor call back to the driver, over Spark's own connection. The driver
- * registers a handler under a random id with {@link #open}, and puts the returned handle into the job. A call on the
- * executor sends the id and a message, and returns the handler's reply.
- */
+/** A Spark plugin that lets a job on an executor call a handler in the driver, over Spark's own connection. */
 public final class Callbacks implements SparkPlugin {
     /** On the driver: the open handlers by id. */
     private static final Map<String, UnaryOperator<String>> HANDLERS = new ConcurrentHashMap<>();
@@ -25,7 +21,7 @@ public final class Callbacks implements SparkPlugin {
     /** On an executor: its connection to the driver, once Spark has loaded the plugin. */
     private static volatile @Nullable PluginContext executorContext;
 
-    /** Stands for the handler with this id. A job takes the handle to its executor; the driver closes it at the end. */
+    /** A job takes the handle to its executor, and the driver closes it at the end. */
     private record Handle(String id) implements Cluster.Callback {
         private static final long serialVersionUID = 1L;
 
@@ -53,7 +49,6 @@ public final class Callbacks implements SparkPlugin {
         }
     }
 
-    /** On the driver: registers a handler, which turns a message into its reply. Returns the handle for calling it. */
     static Cluster.Callback open(UnaryOperator<String> handler) {
         Handle handle = new Handle(UUID.randomUUID().toString());
         HANDLERS.put(handle.id(), handler);

@@ -10,9 +10,8 @@ import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Remembers whether a Spark task has thrown {@link Unsupported}, which says that the design cannot be tested. Spark
- * runs a failed task again, and a design that is not deterministic may then pass. Without this listener the error would
- * be lost.
+ * Remembers whether a task has thrown {@link Unsupported}. Spark runs a failed task again, and a design that is not
+ * deterministic may then pass, so the error would be lost.
  */
 final class RefusedTasks extends SparkListener {
     private volatile @Nullable String reason;

@@ -7,16 +7,12 @@ import java.util.List;
 import org.apache.spark.api.java.JavaRDD;
 
 /**
- * The <em>parent links</em> of a {@link SparkSearch}: for each state, the state from which it was reached. The links
- * stay on the executors. To rebuild the steps to a failure, the driver fetches them one by one.
- *
- * <p>The states are divided by their hashes into a fixed number of <em>hash partitions</em>. Each {@link Slice} owns a
- * range of those, and is one partition of an RDD.
+ * For each state of a {@link SparkSearch}, the state from which it was reached. The links stay on the executors, and
+ * the driver fetches them one by one to rebuild a failure's steps.
  */
 final class RemoteParentLinks {
     private final int hashPartitions;
 
-    /** For each depth of the search, the encoded links of its states: one {@code byte[][]} for each slice. */
     private final List<JavaRDD<byte[][]>> linksByLevel = new ArrayList<>();
 
     RemoteParentLinks(int hashPartitions) {
@@ -27,11 +23,7 @@ final class RemoteParentLinks {
         linksByLevel.add(links);
     }
 
-    /**
-     * Fetches the parent link of one state.
-     *
-     * @param position identifies the state within its level, and includes the state's hash partition
-     */
+    /** {@code position} identifies the state within its level, and includes its hash partition. */
     ParentLink fetch(int level, long position) {
         JavaRDD<byte[][]> links = linksByLevel.get(level);
         int slices = links.getNumPartitions();
@@ -54,7 +46,6 @@ final class RemoteParentLinks {
         return new ParentLink(numbers[0], (int) numbers[1]);
     }
 
-    /** Lets the executors drop all links. */
     void unpersist() {
         linksByLevel.forEach(links -> links.unpersist(/* blocking= */ false));
     }

@@ -5,12 +5,7 @@ import java.io.Serializable;
 import java.util.UUID;
 
 /**
- * What a Spark task needs to know about the search that it works for. The search visits all states of a model.
- *
- * @param id identifies the search
- * @param source builds the model to search
- * @param partitions the number of parts into which the states are divided by their hashes
- * @param slices the number of tasks that share the work. Each works on one slice, which is a range of partitions
+ * What a task must know of its search. States are hashed into {@code partitions}, and each slice is a range of those.
  */
 record SearchDescription(UUID id, ModelSource source, int partitions, int slices) implements Serializable {
     private static final long serialVersionUID = 1L;

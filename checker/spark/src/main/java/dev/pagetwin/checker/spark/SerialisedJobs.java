@@ -10,14 +10,10 @@ import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.UncheckedIOException;
 
-/**
- * Converts jobs and their results to and from byte arrays. Spark carries only the bytes, so that this class can
- * deserialise them with pagetwin's own class loader.
- */
+/** Spark carries jobs and results only as bytes, so that pagetwin's own class loader can deserialise them. */
 final class SerialisedJobs {
     private SerialisedJobs() {}
 
-    /** Runs a serialised job on an executor, and returns its serialised result. */
     static byte[] run(byte[] job) {
         return serialise(((Job<?>) deserialise(job)).run());
     }

@@ -22,38 +22,26 @@ import org.apache.spark.broadcast.Broadcast;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link Cluster} backed by a Spark context. It runs exhaustive searches through {@link SparkSearch}, and independent
- * jobs, such as random tests, as one Spark task each.
- *
- * <p>A search divides the model's states by their hashes into a fixed number of <em>partitions</em>. A <em>shard</em>
- * is a range of partitions that one Spark task works on; {@code SparkSearch} calls it a slice. A search may start with
- * one shard, and split it as it grows.
+ * A {@link Cluster} on a Spark context. A shard is what {@link SparkSearch} calls a slice: one task's range of hash
+ * partitions.
  */
 final class SparkCluster implements SearchCluster {
-    /**
-     * The number of partitions, unless the user asks for more shards than this. The number affects which counterexample
-     * a search reports, so the search without Spark uses the same number.
-     */
+    /** The number affects which counterexample a search reports, so the search without Spark uses the same. */
     private static final int DEFAULT_PARTITIONS = 64;
 
-    /** The most shards that the user may ask for. */
     private static final int SHARD_LIMIT = 1 << 12;
 
     /**
-     * The number of shards for each thread, if Spark runs locally. The search is breadth first, and all tasks must
-     * finish one depth before the next begins. With only one shard each, the faster threads would sit idle.
+     * All tasks must finish one depth before the next begins, so with one shard each, faster threads would sit idle.
      */
     private static final int SHARDS_PER_THREAD = 2;
 
     private final JavaSparkContext spark;
 
-    /** The minimum time between two checkpoints of a search's states. */
     private final Duration checkpointInterval;
 
-    /** The directory for checkpoints, or null if there is none. */
     private final @Nullable Path directory;
 
-    /** The most shards that a search may use. */
     private final int maxShards;
 
     /** The number of shards with which a search starts: 1, unless the user has given {@code --shards}. */
@@ -61,10 +49,6 @@ final class SparkCluster implements SearchCluster {
 
     private final int partitions;
 
-    /**
-     * A task fails if it finds that the user's code cannot be tested. Spark retries a failed task, and a retry that
-     * passes would hide the failure. This listener remembers the failure, so that it can be thrown later.
-     */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /**
@@ -97,11 +81,9 @@ final class SparkCluster implements SearchCluster {
     }
 
     private static int roundUpToPowerOfTwo(int number) {
-        // For example, 4 gives highestOneBit(7) = 4, and 5 gives highestOneBit(9) = 8.
         return Integer.highestOneBit(2 * number - 1);
     }
 
-    /** Describes the cluster for the user. */
     @Override
     public String words() {
         return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < maxShards ? "up to " : "")
@@ -139,7 +121,7 @@ final class SparkCluster implements SearchCluster {
         }
         try {
             List<T> results = new ArrayList<>();
-            // One task for each job. Spark needs at least one task, even without jobs.
+            // Spark needs at least one task, even without jobs.
             int tasks = Math.max(1, serialisedJobs.size());
             List<byte[]> serialisedResults = spark.parallelize(serialisedJobs, tasks)
                     .map(SerialisedJobs::run)
@@ -161,14 +143,12 @@ final class SparkCluster implements SearchCluster {
         return spark.defaultParallelism();
     }
 
-    /** Sends data to each executor once. Returns a small job that yields the data there. */
     @Override
     public Job<byte[]> share(byte[] data) {
         Broadcast<byte[]> shared = spark.broadcast(data);
         return shared::value;
     }
 
-    /** Opens a channel through which jobs can send a message to this process. The handler gives the reply. */
     @Override
     public Callback callback(UnaryOperator<String> handler) {
         return Callbacks.open(handler);

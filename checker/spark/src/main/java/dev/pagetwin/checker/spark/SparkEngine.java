@@ -28,18 +28,14 @@ import org.apache.spark.serializer.KryoSerializer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Connects to Apache Spark for {@code --engine spark}.
- *
- * <p>It builds the Spark configuration from the user's options, starts a Spark context, and returns it as a
- * {@link SparkCluster}. Spark tends to retry or wait in silence when a cluster is unusable, so this class tests the
- * master and the executors first, and turns each failure into a one-line error.
+ * Connects to Spark for {@code --engine spark}. Spark tends to retry or wait in silence when a cluster is unusable, so
+ * this class tests the master and the executors first.
  */
 public final class SparkEngine implements ClusterProvider {
     private static final String DEFAULT_MASTER = "local[2]";
     private static final String LOG_CONFIG_RESOURCE = "dev/pagetwin/checker/spark/log4j2.properties";
     private static final String LOG_CONFIG_PROPERTY = "log4j2.configurationFile";
 
-    /** The URL of a standalone master, such as {@code spark://host:7077}. The groups are the host and the port. */
     private static final Pattern STANDALONE_MASTER = Pattern.compile("spark://([^:,/]+):(\\d{1,5})");
 
     private static final int CONNECT_TIMEOUT_MILLIS = 5000;
@@ -110,7 +106,6 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = new SparkConf();
         options.conf().forEach(conf::set);
         DEFAULT_SETTINGS.forEach(conf::setIfMissing);
-        // The Callbacks plugin lets jobs call back into this process. Put it in front of the user's plugins.
         conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
         String usersMaster = options.master();
         if (usersMaster != null) {
@@ -127,13 +122,12 @@ public final class SparkEngine implements ClusterProvider {
             // Local shuffle output is read back immediately and never crosses the network.
             conf.setIfMissing("spark.shuffle.compress", "false");
         } else if (ownCodeLocation().endsWith(".jar")) {
-            // Send pagetwin's jar to the remote executors. A directory of classes cannot be sent.
+            // A directory of classes cannot be sent to the remote executors.
             conf.setIfMissing("spark.jars", ownCodeLocation());
         }
         return conf;
     }
 
-    /** The path of the jar or directory that contains this class, or "" if it is unknown. */
     private static String ownCodeLocation() throws ClusterException {
         CodeSource source = SparkEngine.class.getProtectionDomain().getCodeSource();
         if (source == null) {
@@ -146,7 +140,7 @@ public final class SparkEngine implements ClusterProvider {
         }
     }
 
-    /** Fails fast if the master is unreachable. Spark would retry for a minute and then exit the process. */
+    /** Spark would retry an unreachable master for a minute, and then exit the process. */
     private static void checkReachable(String master) throws ClusterException {
         Matcher address = STANDALONE_MASTER.matcher(master);
         if (!address.matches()) {
@@ -161,7 +155,7 @@ public final class SparkEngine implements ClusterProvider {
         }
     }
 
-    /** Runs one empty task, with a timeout. Spark would wait for ever, in silence, for executors that cannot start. */
+    /** Runs one empty task with a timeout: Spark would wait for ever, in silence, for executors that cannot start. */
     private static void checkExecutors(JavaSparkContext spark, String master) throws ClusterException {
         long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT_SETTING, "30s");
         try {
@@ -187,7 +181,7 @@ public final class SparkEngine implements ClusterProvider {
         } catch (RuntimeException e) {
             throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
         } catch (Exception e) {
-            // SparkException is checked, but Scala does not declare it. So Java forbids a catch clause for it here.
+            // SparkException is checked, but Scala does not declare it, so Java forbids a catch clause for it.
             if (e instanceof SparkException) {
                 throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
             }
@@ -195,10 +189,6 @@ public final class SparkEngine implements ClusterProvider {
         }
     }
 
-    /**
-     * Creates a private subdirectory of the checkpoint directory; returns null if the user has given no checkpoint
-     * directory.
-     */
     private static @Nullable Path createCheckpointDirectory(JavaSparkContext spark, ClusterOptions options)
             throws ClusterException {
         String wanted = options.checkpoint();
@@ -223,7 +213,6 @@ public final class SparkEngine implements ClusterProvider {
         }
     }
 
-    /** The first line of the exception's message, or the name of its class if it has no message. */
     static String firstLine(Throwable e) {
         String message =
                 String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");

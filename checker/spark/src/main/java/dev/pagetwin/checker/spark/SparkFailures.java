@@ -9,17 +9,8 @@ final class SparkFailures {
     private SparkFailures() {}
 
     /**
-     * Turns the failure of a Spark job into the exception to throw. Spark wraps what a task throws, so this method
-     * looks through the causes:
-     *
-     * <ul>
-     *   <li>A {@code ClusterException} is returned as it is.
-     *   <li>An unchecked exception from pagetwin's own code is thrown again.
-     *   <li>A failure of Spark itself is returned as a {@code ClusterException} with a one-line message.
-     * </ul>
-     *
-     * <p>The parameter is any {@code Exception} because Spark is written in Scala, which does not declare checked
-     * exceptions.
+     * Rethrows an unchecked cause from pagetwin's own code, and otherwise returns a {@code ClusterException}. It takes
+     * any {@code Exception}, because Spark's Scala does not declare checked ones.
      */
     static IOException toIOExceptionOrRethrow(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -41,7 +32,6 @@ final class SparkFailures {
         return new IOException(e);
     }
 
-    /** Whether pagetwin's own code has thrown the exception. */
     private static boolean isOurs(RuntimeException e) {
         StackTraceElement[] trace = e.getStackTrace();
         return trace.length > 0 && trace[0].getClassName().startsWith("dev.pagetwin.");

@@ -14,21 +14,9 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.storage.StorageLevel;
 
 /**
- * Searches all states of a model breadth first, on Spark. The states are divided by their hashes into {@link Slice}s,
- * and each partition of an RDD holds one slice. A <em>level</em> is the set of states at one depth, and the newest
- * level is the <em>frontier</em>. Each level takes one shuffle:
- *
- * <ol>
- *   <li>{@link Tasks.Expand} computes the successors of each slice's frontier states, and puts them into messages.
- *   <li>Spark routes the messages to the slices that own those successors.
- *   <li>{@link Tasks.Accept} builds the next version of each slice from its previous version and its messages.
- * </ol>
- *
- * <p>The states stay on the executors, and the driver receives only totals. Each state has a <em>parent link</em> to
- * the state from which it was reached, so that the steps to a failure can be rebuilt.
- *
- * <p>Starting a task costs as much as expanding hundreds of states. So a search may start with few slices, and split
- * them as its levels grow.
+ * Searches breadth first on Spark, with one {@link Slice} in each partition of an RDD, and one shuffle for each level.
+ * The states stay on the executors. Starting a task costs as much as expanding hundreds of states, so a search may
+ * start with few slices, and split them as its levels grow.
  */
 final class SparkSearch {
     /** Slices are split only if each new slice still gets about this many frontier states. */
@@ -39,15 +27,10 @@ final class SparkSearch {
     private final Checkpointer checkpointer;
     private final RemoteParentLinks parentLinks;
 
-    /** Describes this search to the tasks. It includes the number of slices, and so is replaced when they are split. */
+    /** Replaced when the slices are split, since it includes their number. */
     private SearchDescription description;
 
-    /**
-     * Prepares a search that starts with {@code description.slices()} slices.
-     *
-     * @param maxSlices the number up to which slices are split. If it differs from the starting number, both must be
-     *     powers of two
-     */
+    /** If {@code maxSlices} differs from {@code description.slices()}, both must be powers of two. */
     SparkSearch(JavaSparkContext spark, SearchDescription description, int maxSlices, Checkpointer checkpointer) {
         this.spark = spark;
         this.description = description;
@@ -57,11 +40,9 @@ final class SparkSearch {
     }
 
     SearchResult run(ProgressListener observer) throws IOException {
-        // The coordinator adds up the results of the slices, and decides when the search ends.
         SearchCoordinator coordinator =
                 new SearchCoordinator(description.source().model(), observer);
-        // Begin with empty slices, and with messages that carry the initial states. A message is a pair of an address,
-        // which names the receiving slice, and the encoded states.
+        // Begin with empty slices, and with messages that carry the initial states.
         SliceWorker worker = TaskCache.borrowWorker(description);
         List<Slice> emptySlices = IntStream.range(0, description.slices())
                 .mapToObj(worker::emptySlice)
@@ -70,7 +51,7 @@ final class SparkSearch {
         JavaPairRDD<Long, long[]> messages = spark.parallelizePairs(
                 worker.initialMessages().stream().map(Tasks::toPair).toList(), /* numSlices= */ 1);
         TaskCache.releaseWorker(description, worker);
-        // The slices of the previous level, before and after splitting. They stay cached until the next level is built.
+        // The previous level's slices, before and after splitting, stay cached until the next level is built.
         List<JavaRDD<Slice>> cached = List.of();
         try {
             do {
@@ -90,14 +71,13 @@ final class SparkSearch {
         }
     }
 
-    /** Defines the next version of the slices. Spark is lazy, so nothing runs until {@link #computeLevel}. */
+    /** Spark is lazy, so nothing runs until {@link #computeLevel}. */
     private JavaRDD<Slice> acceptMessages(JavaRDD<Slice> previous, JavaPairRDD<Long, long[]> messages) {
         JavaPairRDD<Long, long[]> delivered =
                 messages.repartitionAndSortWithinPartitions(new BySlice(description.slices()));
         return previous.zipPartitions(delivered, new Tasks.Accept(description)).persist(StorageLevel.MEMORY_AND_DISK());
     }
 
-    /** Runs the Spark job that computes the slices and their parent links. Returns each slice's statistics. */
     private List<long[]> computeLevel(JavaRDD<Slice> slices) {
         JavaRDD<byte[][]> links = slices.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         checkpointer.beforeLevel(slices, links);
@@ -108,12 +88,9 @@ final class SparkSearch {
         return statistics;
     }
 
-    /**
-     * Splits the slices if the frontier has grown enough. Slices are not joined again when the frontier shrinks near
-     * the end of the search, because joining would move all visited states between executors.
-     */
+    /** Slices are not joined again as the frontier shrinks, because that would move all visited states. */
     private JavaRDD<Slice> splitIfLarge(JavaRDD<Slice> slices, long frontierStates) {
-        // Round down to a power of two. For example, 3,000 states would fill 6 slices, and so get 4.
+        // For example, 3,000 states would fill 6 slices, and so get 4.
         int wanted = (int) Math.min(maxSlices, Long.highestOneBit(frontierStates / STATES_PER_SLICE));
         if (wanted <= description.slices()) {
             return slices;

@@ -10,20 +10,10 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A cache, in each Spark process, of the objects that the tasks of one search can reuse. The search divides a model's
- * states into <em>slices</em>, and each task works on one slice. The cache holds two kinds of object:
- *
- * <ul>
- *   <li>A {@link SliceWorker} (a <em>worker</em>) computes the successors of states. Creating a worker and its model
- *       costs more than running many tasks, so a task borrows an idle worker and releases it afterwards.
- *   <li>{@link SentKeys} records the states that a slice has already sent to other slices, so that it need not send
- *       them again. A task borrows the record of its slice, and releases it afterwards.
- * </ul>
- *
- * <p>Only the latest search is cached. Anything that is released for another search is dropped.
+ * Lends the tasks of one process their {@link SliceWorker}s, whose creation costs more than many tasks, and each
+ * slice's {@link SentKeys}, which spare it sending a state twice. Only the latest search is cached.
  */
 final class TaskCache {
-    /** The cache of the latest search, or null if there is none. */
     private static @Nullable TaskCache current;
 
     private final SearchDescription search;
@@ -36,7 +26,7 @@ final class TaskCache {
         this.model = search.source().model();
     }
 
-    /** The cache for this search. A cache for another search, or for another number of slices, is dropped. */
+    /** Drops a cache for another search, or for another number of slices. */
     private static synchronized TaskCache forSearch(SearchDescription search) {
         TaskCache cache = current;
         if (cache == null || !cache.search.equals(search)) {
@@ -57,10 +47,8 @@ final class TaskCache {
     }
 
     /**
-     * Borrows a slice's record of sent states, for exclusive use until {@link #releaseSentKeys}. Returns an empty
-     * record if this process has none, or if the record already includes this level, as when Spark repeats a task.
-     *
-     * @param level the depth that the breadth-first search has reached
+     * For exclusive use until {@link #releaseSentKeys}. Empty if this process has no record, or one that already
+     * includes this level, as when Spark repeats a task.
      */
     static SentKeys borrowSentKeys(SearchDescription search, SliceWorker worker, int slice, int level) {
         TaskCache cache = forSearch(search);
@@ -71,7 +59,6 @@ final class TaskCache {
         return sentKeys != null && sentKeys.isUsableAtLevel(level) ? sentKeys : worker.newSentKeys(slice);
     }
 
-    /** Gives back the record from {@link #borrowSentKeys}. */
     static synchronized void releaseSentKeys(SearchDescription search, SentKeys sentKeys) {
         TaskCache cache = current;
         if (cache != null && cache.search.equals(search)) {
@@ -81,7 +68,6 @@ final class TaskCache {
         }
     }
 
-    /** Gives back the worker from {@link #borrowWorker}. */
     static synchronized void releaseWorker(SearchDescription search, SliceWorker worker) {
         TaskCache cache = current;
         if (cache != null && cache.search.equals(search)) {
@@ -91,7 +77,6 @@ final class TaskCache {
         }
     }
 
-    /** Frees this process's cache for a finished search. */
     static synchronized void forget(SearchDescription search) {
         if (current != null && current.search.id().equals(search.id())) {
             current = null;

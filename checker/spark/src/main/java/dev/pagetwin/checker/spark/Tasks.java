@@ -11,13 +11,8 @@ import org.apache.spark.api.java.function.PairFlatMapFunction;
 import scala.Tuple2;
 
 /**
- * The functions that Spark runs on the executors for one level of a {@link SparkSearch}, a breadth-first search of a
- * model's states. The states are divided by their hashes into {@link Slice}s. Each partition of an RDD holds exactly
- * one slice, so a function reads only one element from its iterator of slices.
- *
- * <p>Slices send each other the new states in messages. A message travels as a pair: its address, which names the
- * receiving slice, and its content, a {@code long[]}. The computing is done by a {@link SliceWorker}, which is costly
- * to create, so tasks borrow it from the {@link TaskCache}.
+ * The functions that executors run for one level of a {@link SparkSearch}. Each partition holds exactly one slice. A
+ * message is a pair: an address, which names the receiving slice, and its content.
  */
 final class Tasks {
     private Tasks() {}
@@ -26,7 +21,6 @@ final class Tasks {
         return new Tuple2<>(message.address(), message.words());
     }
 
-    /** Turns pairs back into messages, lazily. */
     private static Iterator<ShuffleMessage> toMessages(Iterator<Tuple2<Long, long[]>> pairs) {
         return new Iterator<>() {
             @Override
@@ -42,10 +36,7 @@ final class Tasks {
         };
     }
 
-    /**
-     * Computes the successors of a slice's newest states, and returns them lazily as messages. Once Spark has read the
-     * last message, the borrowed worker is released.
-     */
+    /** Returns the successors lazily as messages, and releases the worker once Spark has read the last. */
     record Expand(SearchDescription search, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
         private static final long serialVersionUID = 1L;
 
@@ -53,7 +44,6 @@ final class Tasks {
         public Iterator<Tuple2<Long, long[]>> call(Iterator<Slice> slices) {
             SliceWorker worker = TaskCache.borrowWorker(search);
             Slice slice = slices.next();
-            // Remembers the states that this slice has already sent, so that they need not be sent again.
             SentKeys sent = TaskCache.borrowSentKeys(search, worker, slice.number(), level);
             Iterator<ShuffleMessage> messages = worker.expandLazily(slice, level, sent);
             return new Iterator<>() {
@@ -81,7 +71,6 @@ final class Tasks {
         }
     }
 
-    /** Builds the next version of a slice, by adding the states in the messages that it has received. */
     record Accept(SearchDescription search)
             implements FlatMapFunction2<Iterator<Slice>, Iterator<Tuple2<Long, long[]>>, Slice> {
         private static final long serialVersionUID = 1L;
@@ -107,10 +96,7 @@ final class Tasks {
         }
     }
 
-    /**
-     * Returns a slice's statistics. It also reads the slice's <em>links</em>, which record the parent of each new
-     * state, so that one Spark job computes both the slice and its links.
-     */
+    /** Returns a slice's statistics, and reads its links too, so that one Spark job computes both. */
     record Summarise() implements FlatMapFunction2<Iterator<byte[][]>, Iterator<Slice>, long[]> {
         private static final long serialVersionUID = 1L;
 

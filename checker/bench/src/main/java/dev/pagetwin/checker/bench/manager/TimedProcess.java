@@ -93,7 +93,6 @@ final class TimedProcess {
         return nanos / times;
     }
 
-    /** Returns the time of the page faults. */
     private double fill() {
         manager.mmap(0, 0, pages / 2, Prot.RW, /* tagged= */ false);
         manager.mmap(0, pages / 2, pages / 2, Prot.RW, /* tagged= */ true);

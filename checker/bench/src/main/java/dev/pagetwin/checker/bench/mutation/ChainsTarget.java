@@ -12,13 +12,7 @@ import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Sets up mutation testing of the optimised implementation, with the tests of {@code ImplementationTest}. A mutant is a
- * copy of the implementation with one instruction changed, and a test kills the mutant by failing on it.
- *
- * <p>Each test is one jqwik chain: a random sequence of steps that runs on a {@link Twin}, which compares the
- * implementation with the specification.
- */
+/** Mutates the implementation, and tests it with the jqwik chains of {@code ImplementationTest}. */
 final class ChainsTarget implements MutationTarget {
     /** How many chains jqwik tries for a property by default. */
     private static final int DEFAULT_TRIES = 1_000;
@@ -38,10 +32,6 @@ final class ChainsTarget implements MutationTarget {
         return true;
     }
 
-    /**
-     * The first group tests the normal implementation (the "reference") and two variants of its tag store. The second
-     * tests the other correct variants, such as those for contpte and SPARC's ADI.
-     */
     @Override
     public List<Group> groups() {
         return List.of(
@@ -62,14 +52,12 @@ final class ChainsTarget implements MutationTarget {
         return new Group(name, tests);
     }
 
-    /** Generates a chain and runs it. Returns where it failed, or null if it passed. */
     private static @Nullable String findFailure(RandomGenerator<ActionChain<Twin>> generator, int seed) {
         ActionChain<Twin> chain = generator.next(RandomNumbers.of(seed)).value();
         try {
             chain.run();
             return null;
         } catch (AssertionError _) {
-            // The chain lists the actions that have run, so its size is the number of the failing action.
             return "action " + chain.transformations().size();
         }
     }

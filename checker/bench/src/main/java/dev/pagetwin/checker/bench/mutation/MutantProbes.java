@@ -3,24 +3,16 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.BitSet;
 
 /**
- * Watches the code under test during mutation testing. A mutant is a copy of that code with one instruction changed,
- * and is identified by a number. {@link ProbeWriter} inserts calls of this class's public methods into the bytecode.
- * These calls have two purposes:
- * <ul>
- *   <li>While a test runs on the original code, the {@code differs} methods record which mutants would have behaved
- *       differently. Later, the test needs to run only on those mutants.
- *   <li>{@link #work} and {@link #allocate} count the cost of a test. They stop a mutant that exceeds a limit, for
- *       example in an endless loop. Unlike a timeout, this gives the same result on every machine.
- * </ul>
+ * The methods that {@link ProbeWriter}'s probes call. A {@code differs} method records whether a mutant would have
+ * behaved differently. {@link #work} and {@link #allocate} stop a mutant at a cost limit, which unlike a timeout gives
+ * the same result on every machine.
  */
 public final class MutantProbes {
-    /** For each mutant's number: whether the instruction that it changes has run. */
     private static boolean[] reached = {};
 
-    /** For each mutant's number: whether the changed instruction might have given another result. */
     private static boolean[] differing = {};
 
-    // What remains of the two parts of the cost limit. A negative value means that the limit is exceeded.
+    // Negative once the limit is exceeded.
     private static long workLeft = Long.MAX_VALUE;
     private static long elementsLeft = Long.MAX_VALUE;
 
@@ -35,7 +27,7 @@ public final class MutantProbes {
     record Cost(long work, long elements) {
         static final Cost UNLIMITED = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);
 
-        /** Given this cost of a test on the original code, returns a generous limit for the same test on a mutant. */
+        /** A generous limit, given this cost on the original code. */
         Cost limitForMutant() {
             return new Cost(2_000_000 + 20 * work, 20_000_000 + 4 * elements);
         }
@@ -46,7 +38,6 @@ public final class MutantProbes {
         elementsLeft = limit.elements();
     }
 
-    /** The cost so far, given the limit that was last passed to {@link #limitTo}. */
     static Cost costSoFar(Cost limit) {
         return new Cost(limit.work() - workLeft, limit.elements() - elementsLeft);
     }
@@ -60,12 +51,10 @@ public final class MutantProbes {
         differing = new boolean[mutants];
     }
 
-    /** The mutants whose instruction has run. */
     static BitSet reached() {
         return bits(reached);
     }
 
-    /** The mutants whose changed instruction might have given another result than the original instruction did. */
     static BitSet differing() {
         return bits(differing);
     }
@@ -80,14 +69,12 @@ public final class MutantProbes {
         return bits;
     }
 
-    /** Counts one method call or loop iteration. */
     public static void work() {
         if (--workLeft < 0) {
             stop();
         }
     }
 
-    /** Counts a new array. */
     public static void allocate(int length) {
         elementsLeft -= Math.max(0, length);
         if (elementsLeft < 0) {
@@ -104,7 +91,7 @@ public final class MutantProbes {
         recordHit(mutant, /* differs= */ true);
     }
 
-    /** For a mutant that changes {@code <} to {@code <=}, or the like. It differs only for equal operands. */
+    /** For a mutant that changes {@code <} to {@code <=}, or the like. */
     public static void differsIfEqual(int left, int right, int mutant) {
         recordHit(mutant, left == right);
     }
@@ -114,7 +101,6 @@ public final class MutantProbes {
         recordHit(mutant, originalResult != mutantResult);
     }
 
-    /** For a mutant that returns null where the original code returns {@code value}. */
     public static void differsIfNotNull(Object value, int mutant) {
         recordHit(mutant, value != null);
     }

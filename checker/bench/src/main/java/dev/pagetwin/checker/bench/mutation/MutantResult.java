@@ -4,19 +4,12 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * What the tests have found out about one {@link Mutant}: a row of the output of {@link MutationRun}.
- *
- * @param runs the number of tests that have run on the mutant
- * @param evidence the test that failed, and how; empty for a survivor
- */
+/** A row of {@link MutationRun}'s output. {@code evidence} is the test that failed, and how; empty for a survivor. */
 record MutantResult(Mutant mutant, Status status, int runs, String evidence) {
     static final String TSV_HEADER = "number\tfile\tline\tmutation\tstatus\truns\tevidence";
 
     enum Status {
-        /** A test has failed on the mutant. */
         KILLED,
-        /** The mutant has thrown an exception. */
         THREW,
         /** The mutant took far more work or memory than the original. */
         RAN_AWAY,

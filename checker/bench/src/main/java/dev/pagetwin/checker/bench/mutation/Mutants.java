@@ -20,10 +20,7 @@ import org.pitest.mutationtest.engine.Mutater;
 import org.pitest.mutationtest.engine.MutationDetails;
 import org.pitest.mutationtest.engine.gregor.config.GregorEngineFactory;
 
-/**
- * The classes of a package, and their mutants: copies of a class with one instruction changed. The default operators of
- * the mutation testing library PIT make the mutants, and {@link MutationAnalysis} runs the tests on them.
- */
+/** The classes of a package, and the mutants that PIT's default operators make of them. */
 final class Mutants {
     private final ClassByteArraySource source = ClassloaderByteArraySource.fromContext();
     private final Mutater mutater =
@@ -33,9 +30,8 @@ final class Mutants {
 
     Mutants(List<String> classNames) {
         this.classNames = classNames;
-        // PIT's filters drop the mutants that return the same value as the original code, and the mutants in the
-        // methods that the compiler generates for records and enums. The null stands for parameters that are not
-        // needed.
+        // These filters drop equivalent returns, and the generated methods of records and enums. They need no
+        // parameters, hence null.
         MutationInterceptor filters = new CompoundMutationInterceptor(List.of(
                 new EquivalentReturnMutationFilter().createInterceptor(null), new RecordFilter(), new EnumFilter()));
         for (String name : classNames) {
@@ -47,10 +43,7 @@ final class Mutants {
         }
     }
 
-    /**
-     * Finds the mutants of the target's package and its subpackages. Unit tests in these packages are not mutated, even
-     * if they are on the class path.
-     */
+    /** Covers subpackages, but not unit tests. */
     static Mutants of(MutationTarget target) {
         List<File> roots = ClassPath.getClassPathElementsAsFiles().stream()
                 .filter(root -> !root.getName().equals("test-classes"))
@@ -69,7 +62,7 @@ final class Mutants {
         return classNames;
     }
 
-    /** All mutants, grouped by class. A mutant's number is its index in this list. */
+    /** A mutant's number is its index in this list. */
     List<Mutant> all() {
         return mutants;
     }

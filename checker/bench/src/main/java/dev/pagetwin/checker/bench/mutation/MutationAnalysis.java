@@ -15,33 +15,21 @@ import java.util.stream.Collectors;
 import org.jacoco.core.analysis.IBundleCoverage;
 
 /**
- * Runs a mutation analysis inside one JVM. A mutant is the code under test with one instruction changed, and a test
- * that fails on it kills it. Running every test on every mutant would take too long, so there are two phases:
- * <ol>
- *   <li>{@link #recordTests} runs every test once on the original code, and notes which mutants could affect it. For
- *       example, a mutant that turns {@code a < b} into {@code a <= b} affects only tests that get there with
- *       {@code a == b}.
- *   <li>{@link #testMutants} loads each mutant in turn, and runs a sample of the tests that it could affect, until
- *       one fails.
- * </ol>
- *
- * <p>Both phases insert <em>probes</em> into the bytecode, which are calls of {@link MutantProbes}. Mutant probes take
- * the notes of the first phase. Cost probes count calls, loop iterations and allocations, to stop an endless loop.
+ * Runs a mutation analysis in one JVM. Running every test on every mutant would take too long, so {@link #recordTests}
+ * first notes which mutants could affect each test.
  */
 final class MutationAnalysis {
     private final Mutants mutants;
     private final Consumer<Map<String, byte[]>> classReplacer;
 
-    /** The groups of tests, such as the parts of a test suite, with the notes of the first phase. */
     private final List<RecordedGroup> groups = new ArrayList<>();
 
-    /** @param classReplacer replaces the code of loaded classes; its argument maps class names to new class files */
+    /** @param classReplacer replaces the code of loaded classes, given class files by class name */
     MutationAnalysis(Mutants mutants, Consumer<Map<String, byte[]>> classReplacer) {
         this.mutants = mutants;
         this.classReplacer = classReplacer;
     }
 
-    /** Runs each test on the original code, and returns the line and branch coverage. */
     IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> testGroups, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
         CodeCoverage coverage = new CodeCoverage();
@@ -51,17 +39,14 @@ final class MutationAnalysis {
             groups.add(recordGroup(group));
         }
         loadOriginals(mutants.classNames());
-        // Initialise all classes now. A static initialiser that ran under a mutant could leave wrong constants.
+        // A static initialiser that ran under a mutant could leave wrong constants.
         for (String name : mutants.classNames()) {
             Class.forName(name);
         }
         return coverage.result();
     }
 
-    /**
-     * Loads the original code with both kinds of probe, and with the measurement of coverage. Even the mutants that
-     * will not be tested get a probe, so that the result for one mutant does not depend on which others are chosen.
-     */
+    /** Untested mutants get a probe too, so that one mutant's result does not depend on the choice of others. */
     private void loadWithAllProbes(CodeCoverage coverage) throws IOException {
         Map<String, byte[]> classFiles = new HashMap<>();
         for (String name : mutants.classNames()) {
@@ -83,11 +68,7 @@ final class MutationAnalysis {
         return new RecordedGroup(recorded, group.isSampled());
     }
 
-    /**
-     * Tests the chosen mutants, class by class, and passes each result to {@code listener}.
-     *
-     * @param maxRuns how many tests a mutant gets from one group. A group may be exempt from this limit
-     */
+    /** @param maxRuns how many tests a mutant gets from one group. A group may be exempt from this limit */
     void testMutants(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> listener) {
         Map<String, List<Mutant>> byClass =
                 chosen.stream().collect(Collectors.groupingBy(Mutant::className, TreeMap::new, Collectors.toList()));
@@ -102,10 +83,7 @@ final class MutationAnalysis {
         });
     }
 
-    /**
-     * The tests picked for a mutant: the first of each group, then the second of each group, and so on. If a
-     * group can kill the mutant at all, one of its first tests usually does, so this order finds a kill soon.
-     */
+    /** Interleaves the groups, since a group that can kill the mutant usually does so in its first tests. */
     private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         List<List<RecordedTest>> testsByGroup =
                 groups.stream().map(group -> group.testsFor(mutant, maxRuns)).toList();
@@ -121,14 +99,12 @@ final class MutationAnalysis {
         return tests;
     }
 
-    /** For a mutant that affects no test: either no test reaches its instruction, or the change has no effect there. */
     private MutantResult resultWithoutTests(Mutant mutant) {
         boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
         Status status = isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN;
         return new MutantResult(mutant, status, /* runs= */ 0, /* evidence= */ "");
     }
 
-    /** Loads a mutant, and runs the tests until one fails. Adds that test to {@code failedTests}. */
     private MutantResult testMutant(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
         classReplacer.accept(Map.of(mutant.className(), withCostProbes(mutants.mutatedClassFile(mutant))));
         int runs = 0;
@@ -144,20 +120,14 @@ final class MutationAnalysis {
         return new MutantResult(mutant, Status.SURVIVED, runs, /* evidence= */ "");
     }
 
-    /**
-     * Once the original code is back, the tests that failed on its mutants must pass again. If one still fails, a
-     * mutant has corrupted static state, which would make all later results invalid.
-     */
+    /** A test that still fails on the original code shows corrupt static state, which invalidates later results. */
     private static void requirePassAgain(Set<RecordedTest> failedTests, String className) {
         for (RecordedTest recorded : failedTests) {
             RecordedTest.requirePass("after the mutants of " + className + ", " + recorded.name(), recorded.test());
         }
     }
 
-    /**
-     * Puts back the original code of these classes. The code keeps its cost probes, because a mutant in another class
-     * can make even the original code loop for ever.
-     */
+    /** The cost probes stay, because a mutant in another class can make original code loop for ever. */
     private void loadOriginals(List<String> classNames) {
         classReplacer.accept(classNames.stream()
                 .collect(Collectors.toMap(name -> name, name -> withCostProbes(mutants.originalClassFile(name)))));

@@ -15,20 +15,9 @@ import org.jacoco.core.analysis.IPackageCoverage;
 import org.jacoco.core.analysis.ISourceFileCoverage;
 
 /**
- * The text report of a mutation analysis. A mutant is a copy of the code with one instruction changed. It is
- * <i>killed</i> if a test fails on it, and a <i>survivor</i> if no test notices it. The report has three parts: the
- * lines that no test covers, the survivors, and a table with the coverage and the share of killed mutants in each
- * package.
+ * The text report: uncovered lines, survivors, and a table by package.
  *
- * <p>The table counts three kinds of survivor:
- * <ul>
- *   <li>"not run": no test reaches the changed instruction;
- *   <li>"no difference": tests reach it, but it always gives the same result as the original instruction;
- *   <li>"survived": it may give another result, but the tests pass anyway.
- * </ul>
- *
- * @param crashCountsAsKill whether a mutant that crashes counts as killed; if not, the score ignores it. A mutant
- *     crashes if it throws an exception or runs away, for example in an endless loop
+ * @param crashCountsAsKill whether a mutant that throws or runs away is killed; if not, the score ignores it
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashCountsAsKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
@@ -68,7 +57,6 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         }
     }
 
-    /** Prints a row for each package, and a last row for all of them together. */
     private void printScoreTable(List<IPackageCoverage> packages, PrintStream out) {
         out.printf(
                 ROW,
@@ -109,7 +97,6 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         }
     }
 
-    /** Prints the table row for one package, or for the total. */
     private void printRow(ICoverageNode code, List<MutantResult> mutants, PrintStream out) {
         out.printf(
                 ROW,

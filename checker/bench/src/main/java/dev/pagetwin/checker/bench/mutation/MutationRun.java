@@ -15,24 +15,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The main class behind {@code mutation.sh}, which describes the options. It measures how well the tests detect small
- * artificial bugs (mutants) in the implementation or the specification; {@link MutationAnalysis} does the work.
- *
- * <p>Standard output gets a tab-separated row for each mutant, and standard error gets the progress and the report.
- */
+/** The main class of {@code mutation.sh}. Stdout gets a TSV row per mutant, stderr the progress and report. */
 @Command(name = "mutation.sh")
 public final class MutationRun implements Callable<Integer> {
     private static final int MUTANTS_PER_PROGRESS_LINE = 100;
 
-    /**
-     * What to mutate: {@code spec} for the specification, or {@code impl} or {@code chains} for the implementation.
-     * With {@code impl} the tests are pagetwin's own runs, and with {@code chains} they are jqwik's action chains.
-     */
+    /** {@code spec}, {@code impl} (tested by pagetwin's own runs) or {@code chains} ({@code impl}, tested by jqwik). */
     @Parameters(paramLabel = "TARGET")
     private String targetName;
 
-    /** How many mutants to test, chosen at random. */
     @Option(names = "--sample")
     private int sample = Integer.MAX_VALUE;
 
@@ -43,11 +34,11 @@ public final class MutationRun implements Callable<Integer> {
     @Option(names = "--only", split = ",")
     private List<String> only = new ArrayList<>();
 
-    /** The tests come in groups of similar tests. A mutant gets at most this many from each sampled group. */
+    /** The most tests that a mutant gets from each sampled group. */
     @Option(names = "--runs")
     private int maxRuns = 15;
 
-    /** The percentage of the mutants that the tests must detect (the mutation score); 0 for no requirement. */
+    /** The required mutation score in percent; 0 for none. */
     @Option(names = "--floor")
     private double floor;
 
@@ -60,8 +51,6 @@ public final class MutationRun implements Callable<Integer> {
     }
 
     /**
-     * Runs the analysis, and returns the exit code.
-     *
      * @throws IOException if JaCoCo cannot read a class
      * @throws ClassNotFoundException if a class has left the class path
      */
@@ -101,7 +90,6 @@ public final class MutationRun implements Callable<Integer> {
         List<Mutant> chosen = chooseMutants(mutants.all());
         printMessage("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
         MutationAnalysis analysis = new MutationAnalysis(mutants, HotSwap::redefine);
-        // First run each test on the unchanged code, to record which mutants could affect it.
         IBundleCoverage coverage = analysis.recordTests(target::groups, MutationRun::printMessage);
         long recordingMillis = cpuMillis();
 
@@ -123,9 +111,6 @@ public final class MutationRun implements Callable<Integer> {
         return report;
     }
 
-    /**
-     * The mutants to test: a random sample from the packages and classes of {@code --only}, in their original order.
-     */
     private List<Mutant> chooseMutants(List<Mutant> mutants) {
         for (String name : only) {
             require(

@@ -3,20 +3,18 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The code to mutate, and the tests that judge its mutants. A mutant is that code with one instruction changed. */
 interface MutationTarget {
     /** The package to mutate, with those below it. */
     String packageName();
 
-    /** Whether a class of that package is mutated. */
     default boolean includes(String className) {
         return true;
     }
 
-    /** Plans the tests. Each group has its own share of the runs that a mutant gets. */
+    /** Each group has its own share of the runs that a mutant gets. */
     List<Group> groups();
 
-    /** Whether a mutant that throws or runs away is killed. Otherwise it is left out of the score. */
+    /** Whether a mutant that throws or runs away is killed, rather than left out of the score. */
     boolean crashCountsAsKill();
 
     /** @param isSampled whether a mutant gets only some of the tests, since they are many and alike */
@@ -28,7 +26,7 @@ interface MutationTarget {
 
     /** A test that does the same each time, on the calling thread. */
     interface Test {
-        /** Runs the test. Returns its failure in a few words, or null. */
+        /** Returns the failure in a few words, or null. */
         @Nullable
         String run();
     }

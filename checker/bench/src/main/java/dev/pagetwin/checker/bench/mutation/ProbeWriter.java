@@ -15,16 +15,10 @@ import org.objectweb.asm.tree.MethodNode;
 import org.pitest.bytecode.analysis.ClassTree;
 
 /**
- * Instruments a class for mutation testing, by inserting probes into its bytecode. A probe is a call of a static method
- * of {@link MutantProbes}. A mutant is the class with one instruction changed. There are two kinds of probe:
- * <ul>
- *   <li>A cost probe counts a method call, a loop iteration or a new array, so that an endless loop can be stopped.
- *   <li>A mutant probe goes into the original code, just before the instruction that a mutant would change. It records
- *       whether the mutant would behave differently with the operands that are on the stack.
- * </ul>
+ * Inserts calls of {@link MutantProbes} into a class. A cost probe counts a call, a loop iteration or a new array. A
+ * mutant probe precedes the instruction that a mutant would change, and inspects its operands.
  */
 final class ProbeWriter {
-    /** The methods of {@link MutantProbes} that a probe can call. */
     private enum ProbeMethod {
         WORK("work", "()V"),
         ALLOCATE("allocate", "(I)V"),
@@ -47,7 +41,6 @@ final class ProbeWriter {
         }
     }
 
-    /** A probe that is to be inserted before one instruction of a method. */
     private record Insertion(InsnList methodBody, AbstractInsnNode instruction, InsnList probe) {
         void apply() {
             methodBody.insertBefore(instruction, probe);
@@ -56,7 +49,6 @@ final class ProbeWriter {
 
     private ProbeWriter() {}
 
-    /** Returns the class file with cost probes, and with a mutant probe for each of these mutants. */
     static byte[] instrument(byte[] bytes, List<Mutant> mutants) {
         ClassTree tree = ClassTree.fromBytes(bytes);
         // A probe shifts the indices of later instructions, so find all places first, and insert the probes at the end.
@@ -84,8 +76,7 @@ final class ProbeWriter {
 
     private static List<Insertion> costProbes(MethodNode method) {
         InsnList body = method.instructions;
-        // A constructor gets no probe at its start. The coverage tool JaCoCo ignores an empty constructor, and a probe
-        // would make it count.
+        // No probe starts a constructor: JaCoCo ignores an empty one, and a probe would make it count.
         boolean isConstructor = method.name.equals("<init>");
         List<Insertion> insertions = new ArrayList<>();
         for (AbstractInsnNode instruction : body) {
@@ -119,33 +110,30 @@ final class ProbeWriter {
 
     private static InsnList allocationProbe() {
         InsnList probe = new InsnList();
-        probe.add(new InsnNode(Opcodes.DUP)); // copies the array's length
+        probe.add(new InsnNode(Opcodes.DUP));
         probe.add(ProbeMethod.ALLOCATE.callInstruction());
         return probe;
     }
 
-    /** Chooses the probe that suits the kind of mutant. {@code opcode} is that of the original instruction. */
     private static InsnList mutantProbe(Mutant mutant, int opcode) {
         // The kind has a name from the mutation library PIT, such as "...ConditionalsBoundaryMutator".
         String kind = mutant.details().getMutator();
         if (kind.contains("Boundary")) {
-            // The mutant has <= for <, or the like. That matters only if the two sides are equal.
+            // The mutant has <= for <, or the like, which matters only if the two sides are equal.
             boolean comparesTwoInts = opcode >= Opcodes.IF_ICMPEQ;
             return comparesTwoInts
                     ? call(ProbeMethod.DIFFERS_IF_EQUAL, mutant, Opcodes.DUP2) // (left, right)
                     : call(ProbeMethod.DIFFERS_IF_EQUAL, mutant, Opcodes.DUP, Opcodes.ICONST_0); // (left, 0)
         }
         if (kind.contains("NullReturn")) {
-            // The mutant returns null. Pass the original result.
             return call(ProbeMethod.DIFFERS_IF_NOT_NULL, mutant, Opcodes.DUP);
         }
         if (opcode == Opcodes.IRETURN) {
-            // The mutant returns true (1), or else false or 0. Pass the original result and that constant.
             int pushConstant = kind.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0;
             return call(ProbeMethod.DIFFERS_IF_UNEQUAL, mutant, Opcodes.DUP, pushConstant);
         }
         if (opcode == Opcodes.LRETURN) {
-            // The mutant returns 0L. The probe takes ints, so pass Long.compare(original result, 0L) and 0.
+            // The mutant returns 0L. The probe takes ints, so pass Long.compare(result, 0L) and 0.
             int[] pushArguments = {Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0};
             return call(ProbeMethod.DIFFERS_IF_UNEQUAL, mutant, pushArguments);
         }
@@ -153,10 +141,7 @@ final class ProbeWriter {
         return call(ProbeMethod.DIFFERS, mutant);
     }
 
-    /**
-     * The code that runs the opcodes {@code pushArguments}, pushes the mutant's number, and calls the method. For
-     * example, {@code DUP, ICONST_0} gives the call {@code method(topOfStack, 0, mutantNumber)}.
-     */
+    /** For example, {@code DUP, ICONST_0} gives the call {@code method(topOfStack, 0, mutantNumber)}. */
     private static InsnList call(ProbeMethod method, Mutant mutant, int... pushArguments) {
         InsnList probe = new InsnList();
         for (int opcode : pushArguments) {

@@ -5,16 +5,11 @@ import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
 import java.util.BitSet;
 
 /**
- * A test for mutation testing, with the measurements of its run on the original code. A mutant is that code with one
- * instruction changed. The measurements come from {@link MutantProbes}, whose methods the instrumented code calls.
- *
- * @param reachedMutants the numbers of the mutants whose instruction the test executes
- * @param differingMutants the numbers of the mutants that may behave differently from the original in this test
- * @param cost the method calls, loop iterations and array allocations of the run. A mutant that needs far more is
- *     stopped, since it is probably in an endless loop
+ * A test, with what {@link MutantProbes} measured on the original code. The sets hold mutant numbers. A mutant that
+ * costs far more is stopped, since it probably loops for ever.
  */
 record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants, BitSet differingMutants, Cost cost) {
-    /** Thrown if a test fails on the original code. Its failure on a mutant would then mean nothing. */
+    /** A test fails on the original code, so its failure on a mutant would mean nothing. */
     static final class FailsUnmutated extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -23,7 +18,6 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
         }
     }
 
-    /** Runs a test on the original code, and records the measurements. {@code mutantCount} counts all mutants. */
     static RecordedTest runAndRecord(String name, MutationTarget.Test test, int mutantCount) {
         MutantProbes.startRecording(mutantCount);
         requirePass(name, test);
@@ -33,7 +27,6 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
         return new RecordedTest(name, test, reached, differing, cost);
     }
 
-    /** Runs a test without a cost limit, and throws {@link FailsUnmutated} if it fails. */
     static void requirePass(String name, MutationTarget.Test test) {
         MutantProbes.limitTo(Cost.UNLIMITED);
         String failure = test.run();
@@ -42,13 +35,7 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
         }
     }
 
-    /**
-     * Runs the test on a mutant, which the caller has already loaded in place of the original class. The status is
-     * {@code KILLED} if the test fails, and {@code RAN_AWAY} if the mutant exhausts the stack, the heap or its cost
-     * limit.
-     *
-     * @param runNumber how many tests have run on this mutant, including this test
-     */
+    /** The caller has loaded the mutant. {@code runNumber} counts the tests on it, including this one. */
     MutantResult runOnMutant(Mutant mutant, int runNumber) {
         MutantProbes.limitTo(cost.limitForMutant());
         Status status;
@@ -63,7 +50,7 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants
             failure = e.getClass().getSimpleName();
             status = Status.THREW;
         }
-        // At the cost limit, MutantProbes throws an AssertionError. The test may have caught it, so ask directly.
+        // The test may have caught the AssertionError of the cost limit.
         if (MutantProbes.exceededLimit()) {
             return new MutantResult(mutant, Status.RAN_AWAY, runNumber, name);
         }

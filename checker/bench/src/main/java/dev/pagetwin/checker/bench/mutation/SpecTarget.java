@@ -23,30 +23,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets up mutation testing of the specification, to measure how well its invariants catch mistakes. This class says
- * which classes to mutate, and supplies the tests. A mutant is the specification with one instruction changed. It
- * counts as caught (killed) only if it violates an invariant: no implementation runs, and no recorded result is
- * compared.
- *
- * <p>A test takes some fixed steps, and then random steps, and checks the invariants after each. The random steps are
- * drawn from those that the mutant allows. So if a mutant weakens a precondition, the forbidden step is tried too.
+ * Mutates the specification, to measure its invariants: only a broken invariant kills a mutant. The random steps are
+ * drawn from those that the mutant allows, so a weakened precondition is exercised.
  */
 final class SpecTarget implements MutationTarget {
     private static final int TESTS_PER_PRESET = 12;
     private static final int TESTS_PER_SEEDED_BUG = 4;
 
-    /** The classes outside the package of {@link Page} that hold the state or compute values from it. */
     private static final List<String> STATE_AND_QUERIES = Stream.of(
                     Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class)
             .map(Class::getName)
             .toList();
 
-    /**
-     * How a test begins.
-     *
-     * @param preset the size of the model, and the operations that may run in it
-     * @param fixedSteps the steps that come before the random steps
-     */
     private record Start(Preset preset, List<Op> fixedSteps) {}
 
     @Override
@@ -54,10 +42,7 @@ final class SpecTarget implements MutationTarget {
         return Machine.class.getPackageName();
     }
 
-    /**
-     * Selects the classes of the operations and of the state. The invariants and the presets are not mutated. Nor is
-     * {@code Bulk}, which only combines other operations, and which the tests never use.
-     */
+    /** Excludes invariants, presets and {@code Bulk}, which only combines other operations and no test uses. */
     @Override
     public boolean includes(String className) {
         boolean isOperation =
@@ -80,7 +65,6 @@ final class SpecTarget implements MutationTarget {
         List<Start> fromBoot = Presets.forRandomTests().stream()
                 .map(preset -> new Start(preset, /* fixedSteps= */ List.of()))
                 .toList();
-        // A seeded bug is a known bug of the implementation. These tests begin with the steps that show such a bug.
         List<Start> fromSeededBugs = SeededBugRun.committed().stream()
                 .map(bugRun -> new Start(bugRun.preset(), bugRun.ops()))
                 .toList();
@@ -89,7 +73,6 @@ final class SpecTarget implements MutationTarget {
                 group("presets", fromBoot, TESTS_PER_PRESET));
     }
 
-    /** Makes several tests from each start, which differ in their random steps. */
     private static Group group(String name, List<Start> starts, int testsPerStart) {
         List<Test> tests = new ArrayList<>();
         for (Start start : starts) {
@@ -105,7 +88,6 @@ final class SpecTarget implements MutationTarget {
         return new Group(name, tests);
     }
 
-    /** Runs one test. Describes the first step that breaks an invariant, or returns null if no step does. */
     private static @Nullable String findViolation(Start start, long randomSeed) {
         Preset preset = start.preset();
         List<Op> fixedSteps = start.fixedSteps();
@@ -116,7 +98,6 @@ final class SpecTarget implements MutationTarget {
         for (int step = 0; step < fixedSteps.size() + randomSteps.stepsFromBoot(); step++) {
             Op op = step < fixedSteps.size() ? fixedSteps.get(step) : randomSteps.next(machine);
             Outcome outcome = op.apply(machine);
-            // Some invariants are about the new state, and others about the step that has led to it.
             List<String> brokenNames = invariants.brokenStateInvariants(outcome.machine());
             brokenNames.addAll(invariants.brokenStepInvariants(new TakenStep(machine, op, outcome)));
             if (!brokenNames.isEmpty()) {

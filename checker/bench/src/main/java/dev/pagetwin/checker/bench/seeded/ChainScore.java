@@ -11,27 +11,16 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 
-/**
- * A benchmark of jqwik's own search and shrinker, run by the script {@code chains.sh}. A chain is jqwik's random
- * sequence of actions. The benchmark measures how many seeded bugs (deliberate mistakes in the implementation) jqwik
- * finds without pagetwin's help, and how short it makes the failing chains.
- *
- * <p>This class runs one {@link ChainSearch} for each bug and each random seed, and prints the results.
- */
+/** The program of {@code chains.sh}: how many seeded bugs jqwik alone finds, and how far it shrinks them. */
 public final class ChainScore {
-    /**
-     * The logger on which {@link #main} silences jqwik's notice that it has no database. Without this field, the logger
-     * could be garbage collected, and would lose its level.
-     */
+    /** Holds the logger that {@link #main} silences, which would lose its level if garbage collected. */
     private static final Logger JQWIK_LOG = Logger.getLogger("net.jqwik");
 
     private ChainScore() {}
 
     /**
-     * Prints a row for each bug and random seed, and the totals.
-     *
-     * @param arguments first the random seeds, such as {@code 1,2,3}. Then either the ids of the bugs, or a number of
-     *     bugs to choose at random. That choice depends on the first random seed
+     * The arguments are the random seeds, such as {@code 1,2,3}, and then bug ids, or a number of bugs to draw with the
+     * first seed.
      */
     public static void main(String[] arguments) {
         JQWIK_LOG.setLevel(Level.WARNING);
@@ -60,7 +49,6 @@ public final class ChainScore {
         return found.tries() + "\t" + actions.size() + "\t" + String.join("; ", actions);
     }
 
-    /** @param shrunkLengths the number of actions in the shrunk chain of each search that has found its bug */
     private static String totalsLine(List<Integer> shrunkLengths, int searches) {
         String found = "found " + shrunkLengths.size() + " of " + searches;
         if (shrunkLengths.isEmpty()) {
@@ -71,10 +59,7 @@ public final class ChainScore {
         return found + ", shrunk to a median of " + median + " actions, and at most " + Collections.max(sorted);
     }
 
-    /**
-     * Chooses bugs at random. The bugs of ADI (memory tagging on SPARC) are left out. Several are in the same faulty
-     * implementation, so a failure would not tell which of them was found.
-     */
+    /** Omits ADI's bugs: several share an implementation, so a failure would not tell which was found. */
     private static List<SeededBug> drawBugs(int count, long drawSeed) {
         List<SeededBug> bugs = new ArrayList<>(SeededBugs.ALL);
         bugs.removeIf(candidate -> candidate.category().equals("adi"));

@@ -27,39 +27,22 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Lets jqwik search for one known bug, for the benchmark {@link ChainScore}. jqwik tries random chains of actions on a
- * {@link Twin}, which compares the faulty implementation with the specification. The bug is found when the two diverge.
- *
- * <p>This class is a jqwik test that launches itself:
- * <ol>
- *   <li>{@link #search} starts JUnit on this class.
- *   <li>jqwik calls {@link #followsTheSpecification} with one chain after another, and shrinks the first that fails.
- *   <li>{@link Recorder} saves the shrunk chain, which {@code search} then returns.
- * </ol>
- *
- * <p>jqwik creates the instance of the test itself, so these steps pass their data in static fields.
+ * A jqwik test that launches itself to search for one seeded bug. jqwik creates the test instance, so the data passes
+ * through static fields.
  */
 final class ChainSearch {
-    /**
-     * The result of a search that has found its bug.
-     *
-     * @param tries how many random chains have run, including the one that failed
-     * @param shrunkActions the text of each action of the failing chain, after shrinking
-     */
+    /** {@code tries} counts the chains that have run, including the one that failed. */
     record Found(int tries, List<String> shrunkActions) {}
 
-    // The input of the current search.
     private static SeededBug bug;
     private static String randomSeed;
 
-    // Its result.
     private static int tries;
     private static boolean hasFailed;
     private static List<String> shrunkActions;
 
     ChainSearch() {}
 
-    /** Searches for the bug. The result is empty if all chains pass. */
     static Optional<Found> search(SeededBug bug, String randomSeed) {
         ChainSearch.bug = bug;
         ChainSearch.randomSeed = randomSeed;
@@ -74,7 +57,7 @@ final class ChainSearch {
         return hasFailed ? Optional.of(new Found(tries, shrunkActions)) : Optional.empty();
     }
 
-    /** Runs this class as a test, and discards what it prints, which would spoil the benchmark's table. */
+    /** Discards the test's output, which would spoil the benchmark's table. */
     private static TestExecutionSummary runJunitSilently() {
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(DiscoverySelectors.selectClass(ChainSearch.class))
@@ -92,7 +75,7 @@ final class ChainSearch {
     @Property
     @AddLifecycleHook(Recorder.class)
     void followsTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {
-        // After the first failure, jqwik calls this method only to shrink the chain. Those calls are not tries.
+        // After the first failure, jqwik only shrinks. Those calls are not tries.
         if (!hasFailed) {
             tries++;
         }
@@ -109,13 +92,11 @@ final class ChainSearch {
     }
 
     /**
-     * Wraps jqwik's whole search: sets the random seed before it, and saves the shrunk chain after it.
-     *
-     * <p>pagetwin has another such hook, {@code CounterexampleHook}, which would print a failing chain and shrink it
-     * further. To prevent that, this hook sees the result before that one, and changes it to "aborted".
+     * Sets the random seed, and saves the shrunk chain. Reports "aborted", so that {@code CounterexampleHook} does not
+     * print the chain and shrink it further.
      */
     static final class Recorder implements AroundPropertyHook {
-        /** A hook with a higher number sees the result earlier. {@code CounterexampleHook} has 100. */
+        /** A higher number sees the result earlier. {@code CounterexampleHook} has 100. */
         @Override
         public int aroundPropertyProximity() {
             return 200;
@@ -136,7 +117,6 @@ final class ChainSearch {
             return result.mapToAborted(new TestAbortedException("recorded"));
         }
 
-        /** The shrunk chain, or the original chain if jqwik has not shrunk it. */
         private static ActionChain<?> failingChain(PropertyExecutionResult result) {
             FalsifiedSample sample = result.shrunkSample()
                     .map(FalsifiedSample.class::cast)

@@ -13,18 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The main class behind {@code seeded-bugs.sh}. It measures how many seeded bugs (deliberate mistakes) a default
- * {@code check} finds without help. That search normally also starts runs from the committed counterexamples of all
- * seeded bugs, which makes these bugs easy to find. So here the counterexample of the bug under test is withheld.
+ * The program of {@code seeded-bugs.sh}: how many seeded bugs a default {@code check} finds. Each bug's own
+ * counterexample is withheld, since runs that start from it make the bug easy to find.
  */
 public final class SeededBugSearchScore {
     private SeededBugSearchScore() {}
 
-    /**
-     * Prints a row for each bug, and the total.
-     *
-     * @param arguments the seed, and the beginning of the ids to test, if not all
-     */
+    /** @param arguments the seed, and the beginning of the ids to test, if not all */
     public static void main(String[] arguments) {
         long seed = Long.parseLong(arguments[0]);
         String prefix = arguments.length > 1 ? arguments[1] : "";
@@ -42,7 +37,6 @@ public final class SeededBugSearchScore {
         System.exit(found == 0 ? 1 : 0);
     }
 
-    /** Searches for a bug without its own counterexample. Returns whether the search has found it. */
     private static boolean searchAndPrintRow(SeededBug bug, long seed) {
         List<SeededBugRun> bugRuns = new ArrayList<>(SeededBugRun.committed());
         bugRuns.remove(SeededBugs.ALL.indexOf(bug));

@@ -6,7 +6,6 @@ import java.time.Duration;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** How long to search: a time or a number of steps. */
 public final class BudgetOptions {
     @Option(
             names = "--for",
@@ -22,12 +21,10 @@ public final class BudgetOptions {
             description = "Step budget. The same steps and seed give the same result.")
     private @Nullable Long steps;
 
-    /** The time limit, or the default. */
     public Duration time(Duration otherwise) {
         return time == null ? otherwise : time;
     }
 
-    /** The search limit, starting now. */
     public Limit limit(Duration otherwise) {
         return steps == null ? Limit.ofTime(time(otherwise)) : Limit.ofSteps(steps);
     }

@@ -6,14 +6,13 @@ import dev.pagetwin.checker.model.twin.Design;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that says how a design is compared with the specification. */
 public final class CompareOptions {
     @Option(
             names = "--strict",
             description = "Also fail a design that keeps its promises, but chooses otherwise than the reference.")
     private boolean strict;
 
-    /** How a design is judged. The reference, which is also the default for null, is always compared strictly. */
+    /** The reference, for which null also stands, is always compared strictly. */
     public Compare of(@Nullable Design design) {
         return strict || design == null || design == Designs.reference() ? Compare.STATE : Compare.REFINEMENT;
     }

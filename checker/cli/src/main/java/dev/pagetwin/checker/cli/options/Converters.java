@@ -10,14 +10,12 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The picocli converters that parse the values of command line options. */
 public final class Converters {
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
 
     private Converters() {}
 
-    /** A time such as {@code 30s}. */
     public static final class Time implements ITypeConverter<Duration> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,6})(ms|s|m|h)");
 
@@ -39,7 +37,6 @@ public final class Converters {
         }
     }
 
-    /** A number of steps. */
     public static final class Steps implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("[1-9]\\d{0,14}");
 
@@ -54,7 +51,6 @@ public final class Converters {
         }
     }
 
-    /** A positive integer. */
     public static final class Count implements ITypeConverter<Integer> {
         /** @throws TypeConversionException if the text is not a positive integer */
         @Override
@@ -88,13 +84,11 @@ public final class Converters {
         }
     }
 
-    /** The value of a switch. */
     public enum OnOff {
         ON,
         OFF
     }
 
-    /** Parses {@code on} or {@code off}. */
     public static final class Switch implements ITypeConverter<OnOff> {
         /** @throws TypeConversionException if the text is neither on nor off */
         @Override
@@ -103,7 +97,6 @@ public final class Converters {
         }
     }
 
-    /** A random seed. */
     public static final class Seed implements ITypeConverter<Long> {
         /** @throws TypeConversionException if the text is not a 64-bit integer */
         @Override
@@ -116,7 +109,6 @@ public final class Converters {
         }
     }
 
-    /** How to show progress. */
     public static final class Style implements ITypeConverter<ProgressReporter.Style> {
         /** @throws TypeConversionException if the text names no progress style */
         @Override
@@ -125,7 +117,6 @@ public final class Converters {
         }
     }
 
-    /** The value of {@code --compare}: how strictly the implementation is compared with the specification. */
     public static final class Comparison implements ITypeConverter<Compare> {
         /** @throws TypeConversionException if the text names no comparison */
         @Override
@@ -134,7 +125,6 @@ public final class Converters {
         }
     }
 
-    /** Returns the enum constant whose name in lower case is the text. */
     private static <E extends Enum<E>> E parseEnum(String text, E[] constants) {
         for (E constant : constants) {
             if (Output.lowerCaseName(constant).equals(text)) {

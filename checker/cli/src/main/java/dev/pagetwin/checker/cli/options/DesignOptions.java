@@ -26,16 +26,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The options {@code --design} and {@code --classpath}, and the loading of the design that they name. A design is the
- * Java implementation under test. The default is pagetwin's own, the <em>reference</em>. Another design is given in one
- * of three ways:
- * <ul>
- *   <li>the name of a built-in design;
- *   <li>a {@code .java} file, which is compiled here;
- *   <li>a class on {@code --classpath}.
- * </ul>
- *
- * <p>Constructor arguments may follow a file or a class, as in {@code Pool.java(8,true)}.
+ * Loads the design that {@code --design} and {@code --classpath} name: a built-in one, a {@code .java} file or a class.
+ * Constructor arguments may follow a file or a class, as in {@code Pool.java(8,true)}.
  */
 public final class DesignOptions {
     @Option(
@@ -56,10 +48,8 @@ public final class DesignOptions {
                     "Jars and directories that hold the --design class or its libraries, as for java: a:b, or 'lib/*'. Repeatable.")
     private List<String> classpath = new ArrayList<>();
 
-    /** The Java files that have been compiled, so that a command compiles each only once. */
     private final Map<Path, DesignSource> compiled = new ConcurrentHashMap<>();
 
-    /** The user's designs that have been loaded, so that {@link #unload} can close their jars. */
     private final List<UserDesign> loaded = new CopyOnWriteArrayList<>();
 
     /** Refuses an overlong value before a message can repeat it. */
@@ -77,44 +67,30 @@ public final class DesignOptions {
         }
     }
 
-    /** Whether either option was given. */
     public boolean isGiven() {
         return !names.isEmpty() || !classpath.isEmpty();
     }
 
-    /** The values of {@code --design}. Most commands take only one. */
     public List<String> names() {
         return List.copyOf(names);
     }
 
-    /** The name of an option that the user has given, for an error message. Call this only if {@link #isGiven}. */
+    /** Call this only if {@link #isGiven}. */
     public String givenOptionName() {
         return names.isEmpty() ? "--classpath" : "--design";
     }
 
-    /**
-     * Loads the design; the default is the reference.
-     *
-     * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
-     */
+    /** @throws BadInput if the options conflict, or the design is unknown or cannot be loaded */
     public Design loadOrReference() {
         return load(singleName());
     }
 
-    /**
-     * Loads the design, or returns null if no option selects one.
-     *
-     * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
-     */
+    /** @throws BadInput if the options conflict, or the design is unknown or cannot be loaded */
     public @Nullable Design loadIfSelected() {
         return isGiven() ? loadOrReference() : null;
     }
 
-    /**
-     * Loads one of the {@link #names}.
-     *
-     * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
-     */
+    /** @throws BadInput if the options conflict, or the design is unknown or cannot be loaded */
     public Design load(String designName) {
         rejectUselessClasspath(designName);
         Design builtIn = Designs.named(designName);
@@ -138,7 +114,6 @@ public final class DesignOptions {
         }
     }
 
-    /** Throws if {@code --classpath} is given, but no {@code --design} could use it. */
     private void rejectUselessClasspath(String designName) {
         if (classpath.isEmpty()) {
             return;
@@ -153,11 +128,8 @@ public final class DesignOptions {
     }
 
     /**
-     * Compiles the design now, if it is a Java file, and shows "compiling" on the progress display. Afterwards the
-     * display shows "loading", since the caller loads the design next.
+     * {@code onSourceDirectory} gets each directory that the compiler searches, before any file in it is read.
      *
-     * @param onSourceDirectory is called with each directory in which the compiler looks for sources, before any file
-     *     in that directory is read
      * @throws BadInput if the file cannot be compiled
      */
     public void compileIfJavaFile(Progress progress, Consumer<Path> onSourceDirectory) {
@@ -171,7 +143,6 @@ public final class DesignOptions {
         }
     }
 
-    /** Compiles the Java file that a value of {@code --design} names, unless that has been done already. */
     private DesignSource compileOnce(String designName, Consumer<Path> onSourceDirectory) {
         return compiled.computeIfAbsent(
                 DesignSource.fileIn(designName),
@@ -182,7 +153,6 @@ public final class DesignOptions {
         return compileOnce(designName, _ -> {});
     }
 
-    /** Closes the jars that were opened, and deletes the classes that were compiled. */
     public void unload() {
         loaded.forEach(UserDesign::closeJars);
         loaded.clear();
@@ -190,7 +160,6 @@ public final class DesignOptions {
         compiled.clear();
     }
 
-    /** The same options, with nothing compiled or loaded yet. */
     public DesignOptions unloadedCopy() {
         DesignOptions copy = new DesignOptions();
         copy.names.addAll(names);
@@ -199,8 +168,7 @@ public final class DesignOptions {
     }
 
     /**
-     * The paths that {@code --watch} observes, to run the command again when they change. These are the Java file and
-     * the entries of the class path. An entry need not exist yet.
+     * The Java file and the entries of the class path, which need not exist yet.
      *
      * @throws BadInput if there are no files to watch, or if the Java file has a problem that editing it cannot correct
      */
@@ -219,10 +187,7 @@ public final class DesignOptions {
         return paths;
     }
 
-    /**
-     * Sends the design's classes to the worker processes of a cluster, and returns the handle with which searches run
-     * on those workers. Returns null if {@code cluster} is null, which means that the search runs locally.
-     */
+    /** Sends the design's classes to the workers. Null if {@code cluster} is null, which means a local search. */
     public @Nullable ClusterAndDesignName shipToCluster(@Nullable SearchCluster cluster, Compare compare) {
         if (cluster == null) {
             return null;
@@ -234,10 +199,7 @@ public final class DesignOptions {
         return new ClusterAndDesignName(cluster, loadingInstructions.shippedTo(cluster));
     }
 
-    /**
-     * The value of {@code --design}, with the name of the compiled class in place of a Java file. For example,
-     * {@code Pool.java(8)} becomes {@code example.Pool(8)}.
-     */
+    /** For example, {@code Pool.java(8)} becomes {@code example.Pool(8)}. */
     private String classWithArguments() {
         String designName = singleName();
         if (!isJavaFile(designName)) {
@@ -246,12 +208,10 @@ public final class DesignOptions {
         return compileOnce(designName).className() + DesignSource.parametersIn(designName);
     }
 
-    /** The class path from which the design can be loaded, including the output of the compiler. */
     private List<Path> runtimeClasspath() {
         return isJavaFile(singleName()) ? compileOnce(singleName()).classpath() : classpathEntries();
     }
 
-    /** The single value of {@code --design}, or the name of the reference if the option is missing. */
     private String singleName() {
         if (names.size() > 1) {
             throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
@@ -259,7 +219,6 @@ public final class DesignOptions {
         return names.isEmpty() ? Designs.reference().name() : names.get(0);
     }
 
-    /** The jars and directories of all {@code --classpath} options. */
     private List<Path> classpathEntries() {
         return classpath.stream()
                 .flatMap(text -> DesignClassPath.parse(text).stream())

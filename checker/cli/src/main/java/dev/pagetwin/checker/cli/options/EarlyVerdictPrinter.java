@@ -4,11 +4,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import java.io.PrintWriter;
 
-/**
- * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a check of
- * a patch series prints its FAIL before it builds more kernels to find the faulty patch. An early verdict goes to
- * stderr, since stdout may be JSON.
- */
+/** Forwards progress, and prints a verdict that is known early: to stderr, since stdout may be JSON. */
 final class EarlyVerdictPrinter implements Progress {
     private final ProgressReporter display;
     private final PrintWriter err;
@@ -38,7 +34,7 @@ final class EarlyVerdictPrinter implements Progress {
         err.flush();
     }
 
-    /** Whether an early verdict has been printed. {@link Reports} then does not report the run as interrupted. */
+    /** If so, {@link Reports} does not report the run as interrupted. */
     boolean hasPrintedVerdict() {
         return hasPrintedVerdict;
     }

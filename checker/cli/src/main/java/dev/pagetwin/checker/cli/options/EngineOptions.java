@@ -13,10 +13,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options that say where a search runs: in this process ({@code --engine local}), or on an Apache Spark cluster
- * ({@code --engine spark}). This class also connects to the cluster.
- */
+/** Says where a search runs, in this process or on Spark, and connects to the cluster. */
 public final class EngineOptions {
     private static final String LOCAL = "local";
     private static final String SPARK = "spark";
@@ -37,14 +34,12 @@ public final class EngineOptions {
     @Option(names = "--conf", paramLabel = "KEY=VALUE", description = "A Spark setting. Repeatable.")
     private List<String> conf = new ArrayList<>();
 
-    /** Whether the search runs in this process. */
     public boolean isLocal() {
         return engine.equals(LOCAL);
     }
 
     /**
-     * Connects to the cluster with the default number of partitions, and without checkpoints. Returns null for a local
-     * search.
+     * Returns null for a local search.
      *
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
@@ -53,9 +48,9 @@ public final class EngineOptions {
     }
 
     /**
-     * Connects to the cluster. Returns null for a local search.
+     * Returns null for a local search.
      *
-     * @param shards the number of partitions into which the search is divided, or null for the default
+     * @param shards the number of partitions, or null for the default
      * @param checkpoint a directory that all workers can reach, in which the search saves its state; or null
      * @param checkpointInterval the minimum time between two checkpoints, or null if the search needs none
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
@@ -100,7 +95,6 @@ public final class EngineOptions {
         return new BadInput(option + ": needs --engine spark");
     }
 
-    /** The keys and values of {@code --conf}. */
     private Map<String, String> sparkSettings() {
         Map<String, String> settings = new LinkedHashMap<>();
         for (String setting : conf) {

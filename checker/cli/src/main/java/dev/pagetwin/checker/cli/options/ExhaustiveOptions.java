@@ -12,11 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The options of an exhaustive search, which tests an implementation (a <em>design</em>) in every reachable state of
- * small models. One breadth-first search runs for each chosen <em>preset</em>, which is a size of the model with a set
- * of enabled operations. The option for the search's depth is not here: each command declares its own.
- */
+/** The options of an exhaustive search, except its depth, which each command declares. */
 public final class ExhaustiveOptions {
     @Mixin
     private PresetOptions presets = new PresetOptions();
@@ -51,11 +47,7 @@ public final class ExhaustiveOptions {
     }
 
     /**
-     * Creates the search that these options describe, without running it.
-     *
-     * @param compare how strictly the design is compared with the specification
-     * @param bug a deliberately planted bug to look for, in which case other failures are ignored; or null
-     * @param specOnly whether to search the specification alone, without the design
+     * @param bug the only failure to look for, or null for any
      * @param depth the maximum number of steps, or {@link ExplorationSettings#NO_DEPTH_LIMIT}
      */
     public ExhaustiveCheck newCheck(

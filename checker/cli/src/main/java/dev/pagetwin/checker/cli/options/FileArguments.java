@@ -85,7 +85,6 @@ public final class FileArguments {
         return files;
     }
 
-    /** The file that a word may name; empty if it cannot be a path. */
     static List<Path> paths(String word) {
         try {
             // Standard input may be redirected from a file.

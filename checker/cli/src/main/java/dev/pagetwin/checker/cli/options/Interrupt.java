@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Handles Ctrl-C and similar signals. A long-running command can declare that it polls {@link #shouldStop}. The first
- * signal then only asks it to stop, so that it can report its partial results. A second signal exits at once. For any
- * other command, the first signal exits at once.
+ * Handles Ctrl-C and similar signals. If the command polls {@link #shouldStop}, the first signal only asks it to stop,
+ * so that it can report partial results. Any other signal exits at once.
  */
 public final class Interrupt implements Stop {
     private static final List<String> SIGNALS = List.of("INT", "TERM", "HUP");
@@ -22,12 +21,10 @@ public final class Interrupt implements Stop {
     private volatile boolean commandPollsStop;
     private volatile boolean stopRequested;
 
-    /** @param err gets a message when a signal arrives */
     public Interrupt(PrintWriter err) {
         this.err = err;
     }
 
-    /** Declares that the command polls {@link #shouldStop}. */
     public void stopGracefullyOnSignal() {
         commandPollsStop = true;
     }
@@ -37,17 +34,13 @@ public final class Interrupt implements Stop {
         return stopRequested;
     }
 
-    /** Asks the command to stop. */
     public void request() {
         stopRequested = true;
     }
 
     /**
-     * Installs the signal handlers. For each signal, this does the equivalent of
-     * {@code Signal.handle(new Signal(name), signal -> onSignal(signal.getNumber()))}.
-     *
-     * <p>{@code sun.misc.Signal} is not a standard API, so it is reached by reflection, and a dynamic proxy takes the
-     * place of the lambda. If the class is unavailable, a signal ends the program at once.
+     * Calls {@code Signal.handle} by reflection, since {@code sun.misc.Signal} is not a standard API. Without that
+     * class, a signal ends the program at once.
      */
     @SuppressWarnings({"nullness:argument", "nullness:return"}) // null is a static call's receiver, and a void result
     public void installSignalHandlers() {
@@ -73,8 +66,7 @@ public final class Interrupt implements Stop {
                         .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
         } catch (ReflectiveOperationException _) {
-            // Carry on without handlers. A signal then loses the partial results, but it cannot corrupt a report or a
-            // counterexample, since those are written atomically.
+            // Without handlers a signal loses partial results, but corrupts no file: writes are atomic.
         }
     }
 

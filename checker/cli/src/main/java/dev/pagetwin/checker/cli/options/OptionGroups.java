@@ -13,22 +13,16 @@ import picocli.CommandLine.Model.UsageMessageSpec;
  * this, since the options under one heading come from several mixins.
  */
 public record OptionGroups(List<Group> groups) {
-    /**
-     * A heading and its options. An option that a command lacks is skipped in that command's help.
-     *
-     * @param options the long names of the options, separated by spaces
-     */
+    /** {@code options} has long names, separated by spaces. Those that a command lacks are skipped. */
     public record Group(String heading, String options) {}
 
-    /** The options of {@link EngineOptions} and {@link ShardOptions}. */
     public static final Group CLUSTER = new Group("On a cluster", "--engine --master --shards --conf");
 
-    /** The options of {@link Reports}, and the others that concern the output. */
     public static final Group REPORTS = new Group(
             "Verdict and reports",
             "--baseline --record-baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
 
-    /** The groups for the commands that test the Java model, as opposed to those of {@code pagetwin linux}. */
+    /** For the commands that test the model, as opposed to {@code pagetwin linux}. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(
             new Group("What to test", "--design --classpath --watch --strict --features --preset --bug --spec-only"),
             new Group(
@@ -38,10 +32,6 @@ public record OptionGroups(List<Group> groups) {
             CLUSTER,
             REPORTS));
 
-    /**
-     * Makes a command's help list its options under these headings, if it is a visible command that runs tests. Other
-     * commands keep picocli's plain list.
-     */
     public void apply(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         // Only the commands that run tests have --baseline.
@@ -52,7 +42,6 @@ public record OptionGroups(List<Group> groups) {
         }
     }
 
-    /** Formats the list of options. The options that are in no group come last, under "General". */
     private String render(Help help) {
         List<OptionSpec> ungrouped = new ArrayList<>(help.commandSpec().options());
         StringBuilder text = new StringBuilder();

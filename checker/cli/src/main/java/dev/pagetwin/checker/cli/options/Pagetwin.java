@@ -14,7 +14,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The top-level picocli command. Holds the global options, and the state that all subcommands share. */
 @Command(
         name = "pagetwin",
         header = "Check that Linux keeps page data and memory tags (arm64 MTE, SPARC ADI).",
@@ -50,7 +49,6 @@ public final class Pagetwin implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    /** Tells whether a signal, such as Ctrl-C, has asked the command to stop. */
     private final Interrupt interrupt;
 
     private final List<String> outputErrors = new ArrayList<>();
@@ -63,7 +61,7 @@ public final class Pagetwin implements Callable<Integer> {
         return interrupt;
     }
 
-    /** Runs code that writes a file, and returns whether it succeeded. An error is added to {@link #outputErrors()}. */
+    /** Returns whether the write succeeded. An error goes to {@link #outputErrors()}. */
     public boolean tryWrite(Runnable writer) {
         try {
             writer.run();
@@ -74,7 +72,6 @@ public final class Pagetwin implements Callable<Integer> {
         }
     }
 
-    /** Notes that a file could not be written. The message is printed at exit. */
     public void addWriteError(String message) {
         outputErrors.add(message);
     }
@@ -83,7 +80,7 @@ public final class Pagetwin implements Callable<Integer> {
         return !outputErrors.isEmpty();
     }
 
-    /** The messages for files that could not be written. Printed at exit, or after each round of --watch. Mutable. */
+    /** Mutable. Printed at exit, or after each round of --watch. */
     public List<String> outputErrors() {
         return outputErrors;
     }
@@ -100,7 +97,6 @@ public final class Pagetwin implements Callable<Integer> {
         return quiet ? ProgressReporter.Style.NONE : progress;
     }
 
-    /** Runs when no subcommand is given, and prints the usage. */
     @Override
     public Integer call() {
         if (spec != null) {
@@ -110,7 +106,6 @@ public final class Pagetwin implements Callable<Integer> {
         return ExitCode.BAD_INPUT;
     }
 
-    /** The version of the jar, and of the Java that runs it. */
     public static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {

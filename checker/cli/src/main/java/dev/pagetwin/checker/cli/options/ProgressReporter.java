@@ -9,12 +9,8 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Shows the progress of a command on stderr: as a bar on a terminal, as occasional lines in a log, or not at all.
- * {@link #of} chooses among the three subclasses below.
- */
+/** Shows progress on stderr: as a bar on a terminal, as occasional lines in a log, or not at all. */
 public abstract class ProgressReporter implements Progress, AutoCloseable {
-    /** The values of --progress. */
     public enum Style {
         AUTO,
         PLAIN,
@@ -22,10 +18,10 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         NONE
     }
 
-    /** Erases the progress bar, if there is one, so that a line can be printed. The next update draws it again. */
+    /** Erases the bar until the next update, so that a line can be printed. */
     public void clear() {}
 
-    /** Updates the progress: the current activity has {@code done} of {@code total} units. A total of 0 is unknown. */
+    /** A total of 0 is unknown. */
     @Override
     public abstract void at(String activity, long done, long total);
 
@@ -36,7 +32,6 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         return total == 0 ? 0 : Math.min(100, 100 * done / total);
     }
 
-    /** Creates a reporter. {@code label} begins its output, and is for example the name of the command. */
     public static ProgressReporter of(Style style, String label, PrintWriter err) {
         return switch (style) {
             case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, label, err);
@@ -51,7 +46,6 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         public void at(String activity, long done, long total) {}
     }
 
-    /** Prints a line every few seconds, for logs. */
     private static final class Plain extends ProgressReporter {
         private static final long FIRST_LINE_DELAY_MS = 1_000;
         private static final long LINE_INTERVAL_MS = 4_000;
@@ -114,7 +108,6 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         }
     }
 
-    /** Draws a progress bar, for terminals. The bar is created at the first update, and again after each clear. */
     private static final class Bar extends ProgressReporter {
         /** As the maximum of a bar, says that the total is unknown. */
         private static final int INDEFINITE = -1;

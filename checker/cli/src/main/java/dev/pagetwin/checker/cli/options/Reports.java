@@ -39,20 +39,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
-/**
- * Runs the work of a command, and reports its verdict: PASS, FAIL or INCONCLUSIVE. This picocli mixin also holds the
- * options for report files and exit codes.
- *
- * <p>The <em>baseline</em> is an optional file that lists known failures. A known failure does not fail the run.
- *
- * <p>A command passes its work to {@link #run}, which:
- * <ol>
- *   <li>checks that the outputs are writable, and reads the baseline;
- *   <li>runs the work with a progress display, and marks the known failures in its result;
- *   <li>writes the report files and, unless interrupted, records the baseline if that is requested;
- *   <li>prints the result, and returns the exit code.
- * </ol>
- */
+/** Runs a command's work, applies the baseline, writes the reports and returns the exit code. */
 public final class Reports {
     private static final Path CURRENT_DIRECTORY = Path.of("");
 
@@ -100,9 +87,6 @@ public final class Reports {
     }
 
     /**
-     * Runs the work, reports its results and returns the exit code.
-     *
-     * @param budget how long the work may search
      * @param threads the value of {@code --threads}, or null for the default
      * @param out the directory for the work's files, or null for the current directory
      * @throws BadInput if an output is not writable, or the baseline is unusable. Also if the work rejects its input,
@@ -161,11 +145,7 @@ public final class Reports {
         return exitCode(command, report);
     }
 
-    /**
-     * Checks in advance that the output directory and all requested report files can be written.
-     *
-     * @throws BadInput if {@code out}, or the place of a report, is not writable
-     */
+    /** @throws BadInput if {@code out}, or the place of a report, is not writable */
     public void checkWritable(@Nullable Path out) {
         if (out != null) {
             Output.checkWritable(out);
@@ -200,10 +180,7 @@ public final class Reports {
         return command.readBaseline(file);
     }
 
-    /**
-     * Runs the work. A bug in pagetwin's own implementation (the reference), or a failure whose steps cannot be run
-     * again, ends the work early and becomes a FAIL with a counterexample.
-     */
+    /** A bug in the reference, or a failure that cannot be rerun, ends the work as a FAIL with a counterexample. */
     private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
         return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
     }
@@ -220,7 +197,6 @@ public final class Reports {
         }
     }
 
-    /** The text of each requested report, except for HTML. */
     private Map<Path, Supplier<String>> reportFiles(RunReport report) {
         String suite = "pagetwin " + report.command();
         List<TestResult> tests = report.result().tests();
@@ -308,7 +284,6 @@ public final class Reports {
         }
     }
 
-    /** Prints the result: as JSON, or as a list of tests or a summary, followed by the verdict line. */
     private void print(Command command, RunReport report) {
         if (json) {
             command.printJson(report.json());
@@ -321,7 +296,7 @@ public final class Reports {
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
-        // printVerdictLine wraps a long line. If the work has a separate report of all tests, the line stays whole.
+        // If the work has a separate report of all tests, the line is not wrapped.
         if (report.result().hasCompleteReport()) {
             command.out().println(command.colours().verdict(verdict, lastLine));
         } else {
@@ -331,8 +306,7 @@ public final class Reports {
 
     private int exitCode(Command command, RunReport report) {
         int code = report.result().verdict().exitCode();
-        // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
-        // be written, tell git to skip the commit.
+        // git bisect takes any ordinary nonzero code for a bad commit, so skip an untested one.
         boolean untested = code == ExitCode.INCONCLUSIVE || command.root().hasWriteErrors();
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.cli.options;
 
 import picocli.CommandLine.Option;
 
-/** The random seed option. */
 public final class SeedOptions {
     @Option(
             names = "--seed",

@@ -25,12 +25,10 @@ public final class ShardOptions {
         return engine.isLocal();
     }
 
-    /** The cluster for a random search, or null for this process. */
     public @Nullable SearchCluster connect() {
         return engine.connect(shards, null, null);
     }
 
-    /** The cluster for an exhaustive search, or null for this process. */
     public @Nullable SearchCluster connect(@Nullable String checkpoint) {
         return engine.connect(shards, checkpoint, CHECKPOINT_INTERVAL);
     }

@@ -17,10 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The options of the {@code shrink} commands, which remove the unneeded steps from a counterexample. A command gets
- * the file from {@link #input}, and then calls {@link #run}.
- */
+/** The options of the {@code shrink} commands. */
 public final class ShrinkOptions {
     @Parameters(paramLabel = "FILE", description = "The counterexample, or a step file that fails.")
     private Path file = Path.of("");
@@ -47,8 +44,6 @@ public final class ShrinkOptions {
     private int threads = Options.defaults().workers();
 
     /**
-     * The file to shrink.
-     *
      * @throws BadInput if an option does not apply, or if the file is {@code -} (stdin) and {@code --out} is missing
      */
     public Path input(Command command) {
@@ -62,25 +57,14 @@ public final class ShrinkOptions {
         return CexFiles.resolveArgument(file);
     }
 
-    /**
-     * Returns the code under test for {@link #run}, when that code is a Java design.
-     *
-     * @param design the design to run, or null to run the design that the counterexample names
-     */
+    /** A null design stands for the one that the counterexample names. */
     public Target onDesign(@Nullable Design design) {
-        // The explorer searches all shorter runs.
         Explorer explorer = exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null;
         // The comparison is for a step file. A counterexample records its own.
         return new DesignTarget(design, new CompareOptions().of(design), RandomCheck.Settings.DEFAULT, explorer);
     }
 
-    /**
-     * Shrinks a counterexample, reports the result and returns the exit code.
-     *
-     * @param target creates the code under test, such as a design or a Linux kernel
-     */
     public int run(Command command, Path input, Function<RunContext, Target> target) {
-        // By default, write to the directory of the input.
         Path directory = out == null ? input.resolveSibling("") : out;
         return reports.run(
                 command,

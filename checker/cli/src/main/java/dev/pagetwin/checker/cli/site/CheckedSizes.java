@@ -12,17 +12,10 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
- * Builds two tables for the specification's web site. They show on which sizes of the modelled machine every state has
- * been searched.
- *
- * <p>Each search ran on a <em>preset</em>: a named set of enabled features, such as {@code swap+fork}. A preset has
- * <em>bounds</em>, which are the numbers of its processes, addresses, frames and so on.
- *
- * <p>The data comes from {@code model-checked.tsv}, which {@code explore --table} writes. A row starts with the preset,
- * its bounds and the number of states. It ends with "exhausted" if the search reached every state.
+ * Tables of the exhausted presets, from {@code model-checked.tsv}, which {@code explore --table} writes. A row starts
+ * with the preset, its bounds and its number of states, and ends with "exhausted" if all were reached.
  */
 final class CheckedSizes {
-    /** A search that has reached every state of its preset. */
     private record Exhausted(Preset preset, String bounds, long states) {}
 
     private final List<Exhausted> exhausted = new ArrayList<>();
@@ -40,10 +33,6 @@ final class CheckedSizes {
         }
     }
 
-    /**
-     * A summary, with a row for each subject, such as swap. The row covers the presets that include the subject. It
-     * counts them and their states, and gives the range of each bound.
-     */
     SpecTable bySubject() {
         SpecTable table = new SpecTable(
                 "presets with",
@@ -60,14 +49,12 @@ final class CheckedSizes {
                 table,
                 "swap and fork",
                 preset -> preset.swapsOut() && preset.bounds().mms() > 1);
-        // cont() is the number of PTEs in a contpte block, and regions() lists the regions of tag storage.
         addRow(table, "contpte", preset -> preset.bounds().cont() > 0);
         addRow(table, "tag storage", preset -> !preset.bounds().regions().isEmpty());
         addRow(table, "anything", _ -> true);
         return table;
     }
 
-    /** The full list, with a row for each preset. */
     SpecTable byPreset() {
         SpecTable table = new SpecTable("preset", "states", "bounds");
         exhausted.forEach(row -> table.add(row.preset().name(), number(row.states()), row.bounds()));
@@ -89,10 +76,7 @@ final class CheckedSizes {
                 range(rows, Bounds::cont));
     }
 
-    /**
-     * The range of one bound over the rows, such as "1–3", or "2" if all agree. The value 0 says that the feature is
-     * off, and is ignored. Returns an empty string if no value is left.
-     */
+    /** For example "1–3", "2" or "". The value 0 says that the feature is off, and is ignored. */
     private static String range(List<Exhausted> rows, ToIntFunction<Bounds> bound) {
         IntSummaryStatistics values = rows.stream()
                 .map(row -> row.preset().bounds())

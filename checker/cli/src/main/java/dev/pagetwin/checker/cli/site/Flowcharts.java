@@ -13,12 +13,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Writes the specification's state diagrams in the Mermaid language, for the web site and the manual.
- *
- * <p>A diagram shows the states of one object, such as a PTE or a swap slot. An arrow is a change from one state to
- * another, and is labelled with the operations that cause it.
- */
+/** Writes the state diagrams in Mermaid, for the web site and the manual. */
 final class Flowcharts {
     /** More names than this on an arrow make a diagram hard to read. */
     private static final int NAMES_ON_ARROW = 2;
@@ -29,10 +24,7 @@ final class Flowcharts {
         this.recorded = recorded;
     }
 
-    /**
-     * Returns a diagram in the Mermaid language. If the diagram has been compared with real kernels, an arrow that was
-     * seen on none of them is dotted.
-     */
+    /** If the diagram was compared with real kernels, an arrow that none of them took is dotted. */
     String mermaid(Diagram diagram) {
         StringBuilder text = new StringBuilder("flowchart LR\n");
         for (DiagramState state : diagram.states()) {
@@ -47,11 +39,7 @@ final class Flowcharts {
         return text.toString();
     }
 
-    /**
-     * Orders the arrows to avoid crossings in Mermaid's layout. An arrow points forward if it leads to a later state in
-     * the enum {@link DiagramState}. The forward arrows come first, by their start, and the longest first among those
-     * with the same start. The other arrows follow, in descending order of start and end.
-     */
+    /** This order avoids crossings in Mermaid's layout. */
     private static List<Arrow> inDrawingOrder(List<Arrow> arrows) {
         Predicate<Arrow> forward = arrow -> arrow.from().compareTo(arrow.to()) < 0;
         Comparator<Arrow> longestFirst =
@@ -62,7 +50,6 @@ final class Flowcharts {
                 .toList();
     }
 
-    /** The usual text on an arrow: its most important operations, and "+N" for the number of others. */
     private String operationsLabel(Arrow arrow) {
         List<String> names =
                 operationsToName(arrow).limit(NAMES_ON_ARROW).map(OpKind::name).toList();
@@ -70,11 +57,7 @@ final class Flowcharts {
         return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
     }
 
-    /**
-     * The text on an arrow of the overview. That is the first diagram on the site, where the reader does not know the
-     * model's operations yet, so it names their Linux functions instead. If kernels were tested, it names only
-     * operations that were seen on them.
-     */
+    /** Names Linux functions, since the reader of the overview does not know the model's operations yet. */
     private String functionsLabel(Arrow arrow) {
         return operationsToName(arrow)
                 .filter(operation -> recorded.kernels().isEmpty() || recorded.wasSeenOnLinux(arrow, operation.name()))
@@ -84,17 +67,16 @@ final class Flowcharts {
                 .collect(Collectors.joining("<br>"));
     }
 
-    /** The operations that cause an arrow, the most important first. Those that need SPARC's tags are left out. */
+    /** The most important come first. */
     private Stream<OpKind> operationsToName(Arrow arrow) {
         return recorded.tracesByImportance(arrow).stream()
                 .filter(trace -> !trace.isSparcAdi())
                 .map(ArrowTrace::operation);
     }
 
-    /** Mermaid's JavaScript, which draws the diagrams in the browser, preceded by its licence. */
     static String mermaidScript() {
         String properties = Resource.text(Flowcharts.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
-        // Mermaid comes in a webjar, whose paths contain the version. Take the version from the line "version=...".
+        // Mermaid comes in a webjar, whose paths contain the version.
         String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
         String webjar = "/META-INF/resources/webjars/mermaid/" + version;
         return "/*\n" + Resource.text(Flowcharts.class, webjar + "/LICENSE") + "*/\n"

@@ -4,10 +4,7 @@ import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 import java.util.ServiceLoader;
 
-/**
- * What the specification's web site shows about real kernels. The second program, {@code pagetwin linux}, implements
- * this interface as a service, so a build without that program has none.
- */
+/** What the site shows about real kernels. {@code pagetwin linux} supplies it as a service, if it is in the build. */
 public interface LinuxFindings {
     /**
      * A rule that kernels are checked for.
@@ -18,14 +15,12 @@ public interface LinuxFindings {
      */
     record Rule(String name, String sentence, String bug, String modelBug, String model) {}
 
-    /** The suppliers in this build; none without the second program. */
     static List<LinuxFindings> supplied() {
         return ServiceLoader.load(LinuxFindings.class).stream()
                 .map(ServiceLoader.Provider::get)
                 .toList();
     }
 
-    /** The {@link #recordings} of all suppliers. */
     static List<SeenOnLinux> allRecordings() {
         return supplied().stream()
                 .flatMap(findings -> findings.recordings().stream())

@@ -7,16 +7,13 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What {@code pagetwin list ops} says about an operation. */
 public final class OpHelp {
     private OpHelp() {}
 
-    /** The operation's comment in the specification. */
     public static String meaning(OpKind kind) {
         return RuleSource.of(kind).comment();
     }
 
-    /** A heading, the meaning, and the values of the arguments within the bounds. */
     public static List<String> lines(OpKind kind, Bounds bounds) {
         String function = kind.kernelFunction().isEmpty() ? "" : ", see " + kind.kernelFunction() + "()";
         String arguments = kind.args().stream()

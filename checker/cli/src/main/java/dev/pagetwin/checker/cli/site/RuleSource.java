@@ -13,15 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The source code of one operation of the specification, as the web site and the command {@code list ops} quote it.
- * Each operation is a Java record. {@link #of} cuts that record out of its file.
- *
- * <p>The build copies the specification's sources into the jar, where this class reads them. It parses them with
- * regular expressions, which rely on the layout that the code formatter enforces.
- *
- * @param file the name of the source file, without {@code .java}
- * @param comment the record's javadoc as plain text, without its block tags
- * @param code the text of the record, with the operation's precondition and effect
+ * The source of one operation, cut from the copy in the jar with regular expressions that rely on the formatter's
+ * layout. {@code file} has no {@code .java}, and {@code comment} is the javadoc as plain text.
  */
 record RuleSource(String file, String comment, String code) {
     /** The highlighter asks for a file at each call in the code, and a search of the class path is slow. */
@@ -45,7 +38,6 @@ record RuleSource(String file, String comment, String code) {
         return new RuleSource(file, plainText(comment), record.group().stripIndent());
     }
 
-    /** The source of one of the specification's top-level classes, without its package and imports. */
     static String fileText(String file) {
         return findText(file).orElseThrow(() -> new IllegalStateException("no chapter has " + file + ".java"));
     }
@@ -59,7 +51,6 @@ record RuleSource(String file, String comment, String code) {
                 .toList();
     }
 
-    /** Whether the source of a class, such as "Fork", is available. */
     static boolean hasFile(String file) {
         return findText(file).isPresent();
     }
@@ -78,7 +69,6 @@ record RuleSource(String file, String comment, String code) {
                         .strip());
     }
 
-    /** Removes the markup from the text of a javadoc comment, and joins its lines. */
     private static String plainText(String javadoc) {
         String withoutStars = javadoc.replaceAll("(?m)^ *\\*", "");
         String withoutBlockTags = withoutStars.replaceFirst("(?s)\\n *@.*", "");

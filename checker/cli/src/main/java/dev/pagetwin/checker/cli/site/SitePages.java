@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Collects the files of the {@link SpecSite} while they are generated, and reports how many pages there are. */
 final class SitePages {
     private final Map<String, String> contentByPath = new TreeMap<>();
     private final Progress progress;
 
-    /** Whether the site has recordings of real kernels to compare the model with. */
     private final boolean isComparedWithLinux;
 
     private final List<SearchEntry> searchEntries = new ArrayList<>();
@@ -35,11 +33,9 @@ final class SitePages {
         this.isComparedWithLinux = isComparedWithLinux;
     }
 
-    /** Fills a template with the content and with the data that every page needs, such as the menu. */
     void addFromTemplate(String page, String template, String title, Map<String, Object> content) {
         Map<String, Object> templateData = new HashMap<String, Object>(content);
         templateData.put("title", title);
-        // The relative path from this page to the top of the site.
         templateData.put("root", page.equals(SpecSite.INDEX) ? "" : "../");
         templateData.put("comparedWithLinux", isComparedWithLinux);
         templateData.put("menu", List.of(Diagram.values()));
@@ -78,12 +74,10 @@ final class SitePages {
                 + ", " + Templates.jsonForScript(sourceEntries) + ");\n";
     }
 
-    /** Adds a script or a stylesheet. */
     void addAsset(String name, String text) {
         contentByPath.put("assets/" + name, text);
     }
 
-    /** The files so far, by their relative paths. */
     Map<String, String> contentByPath() {
         return contentByPath;
     }

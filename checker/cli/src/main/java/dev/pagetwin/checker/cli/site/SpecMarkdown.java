@@ -14,11 +14,7 @@ public final class SpecMarkdown {
 
     private SpecMarkdown() {}
 
-    /**
-     * Returns the page's text with the diagram of these traces.
-     *
-     * @throws BadInput if one of the comments is missing
-     */
+    /** @throws BadInput if one of the comments is missing */
     public static String updated(String page, ArrowTraces traces) {
         int start = page.indexOf(START);
         int end = page.indexOf(END, start);

@@ -38,7 +38,6 @@ public final class SpecSite {
     private final RulePages rulePages;
     private final DiagramPages diagramPages;
 
-    /** What the template of the index reads. */
     private final Map<String, Object> indexData = new HashMap<>();
 
     private SpecSite(Progress progress) {
@@ -49,7 +48,7 @@ public final class SpecSite {
         diagramPages = new DiagramPages(pages, rulePages, recorded);
     }
 
-    /** Generates the site, and returns the content of each file by its relative path. The result is always the same. */
+    /** The content of each file by its relative path. The result is always the same. */
     public static Map<String, String> files(Progress progress) {
         SpecSite site = new SpecSite(progress);
         site.addDiagrams();
@@ -62,7 +61,6 @@ public final class SpecSite {
         return site.pages.contentByPath();
     }
 
-    /** Adds the state diagrams, and says how their arrows were found in the model and on Linux. */
     private void addDiagrams() {
         indexData.put(
                 "diagrams",
@@ -74,16 +72,13 @@ public final class SpecSite {
     }
 
     private void addSpecificationCode() {
-        // A chapter is a package of operations on one subject, such as swap.
         indexData.put(
                 "chapters", Ops.CHAPTERS.stream().map(rulePages::addChapter).toList());
-        // The core specifications: each is a small, separate model of one subject.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             rulePages.addSource(core.getSimpleName());
         }
     }
 
-    /** Adds the introductory example, which follows one page through swap: a table in the index, and a web page. */
     private void addSwapExample() {
         indexData.put("example", SwapExample.table());
         Link table = new Link("One page through swap", INDEX + "#example");
@@ -91,7 +86,6 @@ public final class SpecSite {
                 "traces/example.html", table.text(), SwapExample.run(), Diagram.SAVED_TAGS, List.of(table));
     }
 
-    /** Adds the tables of the presets that have been searched exhaustively. A preset is a size and a feature set. */
     private void addSearchedSizes() {
         CheckedSizes sizes = new CheckedSizes();
         indexData.put("sizes", sizes.bySubject());

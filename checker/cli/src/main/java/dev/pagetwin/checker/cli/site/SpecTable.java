@@ -3,7 +3,6 @@ package dev.pagetwin.checker.cli.site;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A table of the site. */
 record SpecTable(List<String> headings, List<List<String>> rows) {
     SpecTable(String... headings) {
         this(List.of(headings), new ArrayList<>());

@@ -28,10 +28,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The worked example on the first page of the specification's web site. It is a run that follows one tagged page
- * through swap-out, fork, swap-in and the release of its swap slot.
- */
+/** The site's worked example: one tagged page through swap-out, fork, swap-in and the release of its slot. */
 final class SwapExample {
     private static final MmId A = MmId.of(0);
     private static final MmId B = MmId.of(1);
@@ -64,12 +61,11 @@ final class SwapExample {
 
     private SwapExample() {}
 
-    /** Runs the steps on the predefined small machine "swap+fork". */
     static PassingRun run() {
         return PassingRun.of(Presets.get("swap+fork"), STEPS);
     }
 
-    /** A table with a row for each step. The first row shows all states, and a later row only those that change. */
+    /** The first row shows all states, and a later row only those that change. */
     static SpecTable table() {
         PassingRun run = run();
         SpecTable table = new SpecTable("step", "operation", "A's PTE", "B's PTE", "page", "swap slot", "tag store");
@@ -91,12 +87,6 @@ final class SwapExample {
         return table;
     }
 
-    /**
-     * The states for one row: the PTE of each process, and then the page, the swap slot and the saved tags.
-     *
-     * @param projection the state of each object after a step. The site has one state diagram for each kind of object,
-     *     so a {@link Diagram} here selects the kind
-     */
     private static List<DiagramState> columns(Projection projection) {
         List<DiagramState> states = new ArrayList<>(projection.statesIn(Diagram.PTE));
         for (Diagram diagram : List.of(Diagram.PAGE, Diagram.SLOT, Diagram.SAVED_TAGS)) {

@@ -5,12 +5,8 @@ import java.io.Serializable;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/**
- * A connection to a compute cluster, such as Spark. This process is the driver, and sends serializable jobs to the
- * cluster's workers.
- */
+/** A connection to a compute cluster. This process is the driver, and sends serializable jobs to the workers. */
 public interface Cluster extends AutoCloseable {
-    /** A description for reports. */
     String words();
 
     /** The most shards that work is divided into. */
@@ -26,9 +22,7 @@ public interface Cluster extends AutoCloseable {
     /** The number of jobs that the workers can run at a time. */
     int cores();
 
-    /**
-     * Sends data to each worker only once. Returns a small handle that jobs can hold, whose {@code run} gives the data.
-     */
+    /** Sends data to each worker only once. Jobs can hold the small handle, whose {@code run} gives the data. */
     Job<byte[]> share(byte[] data);
 
     /** Lets running jobs call a function in this process, until the callback is closed here. */
@@ -37,7 +31,6 @@ public interface Cluster extends AutoCloseable {
     @Override
     void close();
 
-    /** A handle with which a job on a worker calls a function in the driver. */
     interface Callback extends Serializable, AutoCloseable {
         String call(String message);
 
@@ -45,7 +38,6 @@ public interface Cluster extends AutoCloseable {
         void close();
     }
 
-    /** A job for a remote worker. */
     @FunctionalInterface
     interface Job<T extends Serializable> extends Serializable {
         T run();

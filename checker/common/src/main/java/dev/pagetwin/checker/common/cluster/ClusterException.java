@@ -6,7 +6,6 @@ import java.io.IOException;
 public final class ClusterException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the exception with a one-line reason. */
     public ClusterException(String message) {
         super(message);
     }

@@ -5,13 +5,10 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Cluster connection settings.
- *
  * @param master the engine-specific master URL; null to use the engine's configuration
  * @param shards the number of shards, or 0 for the default; does not affect a search's counts
  * @param checkpoint a checkpoint directory shared by all nodes, or null
  * @param checkpointInterval the minimum interval between checkpoints; null if only jobs will run, which need none
- * @param conf engine-specific settings
  */
 public record ClusterOptions(
         @Nullable String master,

@@ -16,14 +16,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Replaces a file atomically. The new content goes to a temporary file in the same directory, named
- * {@code .NAME.PID-COUNTER.tmp}, which is then renamed. The PID lets a later writer remove what a killed process has
- * left behind.
+ * Replaces a file by renaming {@code .NAME.PID-COUNTER.tmp} from the same directory. The PID lets a later writer remove
+ * what a killed process has left behind.
  */
 public final class AtomicFile {
     private static final AtomicLong COUNTER = new AtomicLong();
     private static final String EXTENSION = ".tmp";
-    /** Matches {@code PID-COUNTER.tmp}, with the PID in group 1. */
     private static final Pattern TEMPORARY_SUFFIX = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + EXTENSION);
 
     /** Temporary files in use, deleted on JVM shutdown. */
@@ -37,7 +35,7 @@ public final class AtomicFile {
     private AtomicFile() {}
 
     /**
-     * Writes a file through a temporary file and a rename, creating parent directories as needed.
+     * Creates parent directories as needed.
      *
      * @throws FileSystemException if the path is a device, pipe or socket
      * @throws IOException if the file cannot be written; its old content then stays
@@ -66,16 +64,12 @@ public final class AtomicFile {
         }
     }
 
-    /** Whether this is, or links to, a device, pipe or socket. A rename would destroy it. */
+    /** Whether this is, or links to, a device, pipe or socket, which a rename would destroy. */
     public static boolean isSpecial(Path file) {
         return Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
     }
 
-    /**
-     * Removes the temporary files that dead processes have left behind for one file.
-     *
-     * @param prefix {@code .NAME.}, where NAME is the name of that file
-     */
+    /** {@code prefix} is {@code .NAME.}. */
     private static void removeAbandoned(Path directory, String prefix) {
         try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, entry -> {
             String name = String.valueOf(entry.getFileName());
@@ -87,7 +81,6 @@ public final class AtomicFile {
         }
     }
 
-    /** Whether the PID in a temporary file's suffix belongs to a dead process. */
     private static boolean isAbandoned(String suffix) {
         Matcher matcher = TEMPORARY_SUFFIX.matcher(suffix);
         return matcher.matches()

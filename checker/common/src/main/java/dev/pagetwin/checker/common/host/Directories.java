@@ -19,27 +19,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Helpers for files and directories: atomic replacement of a directory, temporary directories, reading and listing. */
 public final class Directories {
     /** The prefix of a directory that is being filled or deleted. */
     private static final String UNFINISHED_PREFIX = ".new-";
 
     private Directories() {}
 
-    /** Work that writes into a directory that it is given, and may throw {@link IOException}. */
     @FunctionalInterface
     public interface Work {
-        /**
-         * Fills the directory.
-         *
-         * @throws IOException if the content cannot be read or written
-         */
+        /** @throws IOException if the content cannot be read or written */
         void fill(Path directory) throws IOException;
     }
 
     /**
-     * Fills a temporary directory beside {@code directory} and then renames it to {@code directory}. Any old content is
-     * replaced. A reader thus never sees a half-filled directory, though the directory is missing for a moment.
+     * Fills a temporary directory and renames it, so a reader never sees a half-filled one. The directory is missing
+     * for a moment.
      *
      * @throws SetupException if the work or the move fails with an I/O error
      */
@@ -65,10 +59,7 @@ public final class Directories {
         }
     }
 
-    /**
-     * Deletes a directory. It is first moved away, so that an interruption cannot leave a half-deleted directory under
-     * the original name.
-     */
+    /** Moves it first, so that an interruption cannot leave a half-deleted directory under the original name. */
     private static void moveAwayAndDelete(Path directory) throws IOException {
         if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             Path trash = Files.createTempDirectory(parent(directory), UNFINISHED_PREFIX);
@@ -77,14 +68,10 @@ public final class Directories {
         }
     }
 
-    /**
-     * Lists the temporary directories that {@link #replaceAtomically} has created in {@code parent} and not removed
-     * yet. They stay there if the process is killed.
-     */
+    /** The temporary directories of {@link #replaceAtomically}, which stay if the process is killed. */
     public static List<Path> unfinishedDirectories(Path parent) {
         String[] names = parent.toFile().list();
         if (names == null) {
-            // The parent does not exist, or cannot be listed.
             return List.of();
         }
         // createTempDirectory appends a random number to the prefix.
@@ -94,11 +81,7 @@ public final class Directories {
                 .toList();
     }
 
-    /**
-     * Runs the work in a new temporary directory below {@code scratch}, and then deletes the temporary directory.
-     *
-     * @throws SetupException if the directory cannot be created or deleted, or the work fails with an I/O error
-     */
+    /** @throws SetupException if the directory cannot be created or deleted, or the work fails with an I/O error */
     public static void withTemporary(Path scratch, Work work) {
         try {
             Files.createDirectories(scratch);
@@ -113,17 +96,12 @@ public final class Directories {
         }
     }
 
-    /** The exception for a path that cannot be written. */
     public static SetupException cannotWrite(Path path, IOException e) {
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new SetupException(path + ": cannot be written, " + reason, e);
     }
 
-    /**
-     * Reads a whole file.
-     *
-     * @throws SetupException if the file cannot be read
-     */
+    /** @throws SetupException if the file cannot be read */
     public static byte[] readBytes(Path file) {
         try {
             return Files.readAllBytes(file);
@@ -132,20 +110,12 @@ public final class Directories {
         }
     }
 
-    /**
-     * Reads a whole file, with one character for each byte.
-     *
-     * @throws SetupException if the file cannot be read
-     */
+    /** @throws SetupException if the file cannot be read */
     public static String readLatin1(Path file) {
         return new String(readBytes(file), StandardCharsets.ISO_8859_1);
     }
 
-    /**
-     * Returns the absolute path of the directory that contains a path.
-     *
-     * @throws SetupException if the path is the root directory
-     */
+    /** @throws SetupException if the path is the root directory */
     public static Path parent(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         if (parent == null) {
@@ -161,7 +131,7 @@ public final class Directories {
     }
 
     /**
-     * Deletes a directory with all its contents, if it exists. Symbolic links are not followed.
+     * Deletes recursively, if the directory exists. Does not follow symbolic links.
      *
      * @throws IOException if an entry cannot be listed or deleted
      */
@@ -204,7 +174,7 @@ public final class Directories {
     }
 
     /**
-     * The subdirectories of a directory, sorted by name. Names that begin with a dot are left out.
+     * Sorted by name, without those that begin with a dot.
      *
      * @throws UncheckedIOException if a directory cannot be listed
      */
@@ -223,8 +193,7 @@ public final class Directories {
     }
 
     /**
-     * Returns the total size in bytes of the files below a directory. Another process may be changing the directory, so
-     * a file that vanishes meanwhile is skipped. Each hard link counts separately.
+     * Skips files that vanish, since another process may be changing the directory. Each hard link counts.
      *
      * @throws UncheckedIOException if listing a directory fails partway
      */
@@ -251,16 +220,11 @@ public final class Directories {
         return totalBytes.get();
     }
 
-    /** Formats a size in MB. */
     public static String megabytes(long bytes) {
         return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
     }
 
-    /**
-     * Creates a directory if needed, and makes it owner-only.
-     *
-     * @throws IOException if the directory cannot be created, or belongs to another user
-     */
+    /** @throws IOException if the directory cannot be created, or belongs to another user */
     public static void createPrivate(Path directory) throws IOException {
         Files.setPosixFilePermissions(Files.createDirectories(directory), PosixFilePermissions.fromString("rwx------"));
     }

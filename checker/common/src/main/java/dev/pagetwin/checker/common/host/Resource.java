@@ -5,12 +5,11 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Loads text resources from the class path. */
 public final class Resource {
     private Resource() {}
 
     /**
-     * Reads a UTF-8 resource. The name is relative to the package of the given class, unless it begins with a slash.
+     * Reads UTF-8. The name is relative to the class's package, unless it begins with a slash.
      *
      * @throws IllegalStateException if the resource is not packaged
      * @throws UncheckedIOException if the resource cannot be read

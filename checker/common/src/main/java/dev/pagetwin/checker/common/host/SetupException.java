@@ -4,12 +4,10 @@ package dev.pagetwin.checker.common.host;
 public class SetupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Takes a one-line message. */
     public SetupException(String message) {
         super(message);
     }
 
-    /** Takes a one-line message and its cause. */
     public SetupException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -14,13 +14,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs an external program with a timeout. The program is killed on a timeout, on an interrupt, and at JVM exit. */
+/** Runs an external program, and kills it on a timeout, on an interrupt, and at JVM exit. */
 public final class Subprocess {
     private final List<String> command;
     private final Map<String, String> environment = new HashMap<>(Map.of("LC_ALL", "C"));
     private @Nullable Path directory;
 
-    /** Takes the executable and its arguments. */
     public Subprocess(List<String> command) {
         this.command = List.copyOf(command);
     }
@@ -29,27 +28,22 @@ public final class Subprocess {
         this(List.of(command));
     }
 
-    /** Sets an environment variable. */
     public Subprocess withEnvironment(String name, String value) {
         environment.put(name, value);
         return this;
     }
 
-    /** Sets the working directory. */
     public Subprocess inDirectory(Path where) {
         directory = where;
         return this;
     }
 
-    /** The exit code, stdout and stderr. */
     public record Result(int code, String out, String err) {
         public boolean succeeded() {
             return code == 0;
         }
 
         /**
-         * The standard output of a command that had to succeed.
-         *
          * @throws SetupException if the command failed. The message is {@code prefix} followed by {@link #errorLine}
          */
         public String outputOrThrow(String prefix) {
@@ -59,10 +53,7 @@ public final class Subprocess {
             return out;
         }
 
-        /**
-         * One line that says why the command failed: the first line of output that looks like an error message. If
-         * there is none, returns the last line. If there is no output at all, returns the exit code.
-         */
+        /** The first line that looks like an error message, else the last line, else the exit code. */
         public String errorLine() {
             List<String> lines = (out + "\n" + err)
                     .lines()
@@ -76,10 +67,7 @@ public final class Subprocess {
                     .orElse(lines.isEmpty() ? "exit code " + code : lines.getLast());
         }
 
-        /**
-         * Shortens an error line, such as apt's "E: Some problem. Updates for ...", to "Some problem". Also collapses
-         * repeated spaces.
-         */
+        /** Shortens apt's "E: Some problem. Updates for ..." to "Some problem". */
         private static String tidy(String errorLine) {
             return errorLine
                     .replaceFirst("^E: ", "")
@@ -89,8 +77,7 @@ public final class Subprocess {
     }
 
     /**
-     * Runs the command. Its output goes to temporary files in the directory {@code scratch}, since a pipe could fill
-     * up.
+     * The output goes to temporary files in {@code scratch}, since a pipe could fill up.
      *
      * @throws SetupException if the command cannot start, exceeds the limit, or is interrupted
      * @throws UncheckedIOException if its output cannot be read back
@@ -154,15 +141,11 @@ public final class Subprocess {
         }
     }
 
-    /**
-     * An environment variable, or null. The system property {@code pagetwin.env.NAME} takes precedence, since a test
-     * cannot change the environment of its own JVM.
-     */
+    /** The property {@code pagetwin.env.NAME} takes precedence, since a test cannot change its JVM's environment. */
     public static @Nullable String getenv(String name) {
         return System.getProperty("pagetwin.env." + name, System.getenv(name));
     }
 
-    /** Where a program is on the user's PATH, or null. */
     public static @Nullable Path findOnPath(String name) {
         String path = getenv("PATH");
         for (String directory : (path == null ? "" : path).split(File.pathSeparator)) {

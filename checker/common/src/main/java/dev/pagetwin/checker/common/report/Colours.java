@@ -4,32 +4,25 @@ import dev.pagetwin.checker.common.result.Verdict;
 
 /** Optional terminal colours. Colour never carries information that the text lacks. */
 public enum Colours {
-    /** No colours. */
     PLAIN,
-    /** ANSI escape sequences. */
     COLOURS;
 
-    /** A heading. */
     public String strong(String text) {
         return wrapped("1", text);
     }
 
-    /** Green, for a pass. */
     public String good(String text) {
         return wrapped("32", text);
     }
 
-    /** Red, for a failure. */
     public String bad(String text) {
         return wrapped("1;31", text);
     }
 
-    /** Yellow, for an inconclusive or skipped test. */
     public String inconclusive(String text) {
         return wrapped("33", text);
     }
 
-    /** Colours text according to a verdict. */
     public String verdict(Verdict verdict, String text) {
         return switch (verdict) {
             case PASS, REPRODUCED -> good(text);

@@ -9,10 +9,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.util.regex.Pattern;
 
-/**
- * Writes records as JSON, with the keys in component order. By convention, a report puts its measured times in a last
- * component, named {@code timing}.
- */
+/** Writes records as JSON in component order. By convention, measured times go in a last component, {@code timing}. */
 public final class Json {
     private static final Gson GSON = new GsonBuilder()
             .setPrettyPrinting()
@@ -25,15 +22,12 @@ public final class Json {
     private static final Pattern UNESCAPED_CONTROL =
             Pattern.compile("[\\x7f-\\x9f\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]");
 
-    /**
-     * The members of this record or map take its place in the enclosing object. Null adds none. Of equal keys, the
-     * first stays.
-     */
+    /** This record's or map's members take its place. Null adds none. Of equal keys, the first stays. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface Inline {}
 
-    /** This component is absent if it is null. Other components are written as {@code null}. */
+    /** Omits a null component, which is otherwise written as {@code null}. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface OmitNull {}
@@ -48,7 +42,6 @@ public final class Json {
                         match -> String.format("\\\\u%04x", (int) match.group().charAt(0)));
     }
 
-    /** A record, map or list as JSON, with members in their order. */
     public static JsonElement of(Object value) {
         return GSON.toJsonTree(value);
     }

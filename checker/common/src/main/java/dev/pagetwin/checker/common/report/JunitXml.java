@@ -8,10 +8,7 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/**
- * Writes test results as JUnit XML. A known (expected) failure is reported as a skipped test. The verdict
- * INCONCLUSIVE is reported as an error.
- */
+/** Writes JUnit XML. A known failure is a skipped test, and INCONCLUSIVE is an error. */
 public final class JunitXml {
     private final XMLStreamWriter out;
 
@@ -19,11 +16,7 @@ public final class JunitXml {
         this.out = out;
     }
 
-    /**
-     * Renders one test suite.
-     *
-     * @throws IllegalStateException if the JDK's XML writer rejects the document
-     */
+    /** @throws IllegalStateException if the JDK's XML writer rejects the document */
     public static String render(String suite, List<TestResult> cases) {
         StringWriter text = new StringWriter();
         try {
@@ -61,7 +54,6 @@ public final class JunitXml {
         out.writeAttribute(name, Text.escapeWithinLines(value));
     }
 
-    /** The number of test cases whose {@link #resultElement} is {@code element}. */
     private static String count(List<TestResult> cases, String element) {
         return String.valueOf(cases.stream()
                 .filter(test -> resultElement(test).equals(element))
@@ -71,7 +63,6 @@ public final class JunitXml {
     /** The child element that marks a test case's result; empty for a pass, which has none. */
     private static String resultElement(TestResult test) {
         return switch (test.verdict()) {
-            // REPRODUCED means that a deliberately planted bug failed as expected.
             case PASS, REPRODUCED -> "";
             case FAIL -> test.isKnownFailure() ? "skipped" : "failure";
             case SKIP -> "skipped";

@@ -8,7 +8,6 @@ import java.util.List;
 public final class Ktap {
     private Ktap() {}
 
-    /** Renders one test line per result. */
     public static String render(List<TestResult> cases) {
         StringBuilder text = new StringBuilder("KTAP version 1\n1.." + cases.size() + "\n");
         for (int i = 0; i < cases.size(); i++) {
@@ -30,7 +29,6 @@ public final class Ktap {
         return text.toString();
     }
 
-    /** Replaces comment markers and line breaks with spaces. */
     private static String plain(String text) {
         return text.replace('#', ' ').replaceAll("\\R", " ");
     }

@@ -16,14 +16,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Makes Gson obey two annotations on the components of a record, when it writes the record as JSON:
- * <ul>
- *   <li>{@link Json.Inline} replaces a nested object with its members. If {@code b} has this annotation, then
- *       <code>{"a": 1, "b": {"c": 2}}</code> becomes <code>{"a": 1, "c": 2}</code>. A null component adds no members.
- *   <li>{@link Json.OmitNull} leaves the component out if it is null.
- * </ul>
- */
+/** Makes Gson obey {@link Json.Inline} and {@link Json.OmitNull}. */
 final class RecordLayout implements TypeAdapterFactory {
     @Override
     public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
@@ -47,7 +40,6 @@ final class RecordLayout implements TypeAdapterFactory {
         }.nullSafe();
     }
 
-    /** The JSON keys of a type's fields that have the annotation. */
     private static Set<String> keysWith(Class<? extends Annotation> annotation, Class<?> type) {
         Set<String> keys = new HashSet<>();
         for (Field field : type.getDeclaredFields()) {
@@ -59,7 +51,6 @@ final class RecordLayout implements TypeAdapterFactory {
         return keys;
     }
 
-    /** Applies both annotations to a record's ordinary JSON object. If a key occurs twice, the first value stays. */
     private static JsonObject applyAnnotations(JsonObject components, Set<String> inline, Set<String> omitNull) {
         JsonObject merged = new JsonObject();
         Map<String, JsonElement> members = merged.asMap();

@@ -9,11 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds the report that {@code --json} prints. Each record below is a JSON object, with a member per component. */
+/** Builds the report that {@code --json} prints. */
 final class RunJson {
     private RunJson() {}
 
-    /** The report of one run of a command, such as "check". */
     static Record of(String command, RunResult result) {
         Record extraMembers = result.json();
         return new Document(
@@ -25,13 +24,7 @@ final class RunJson {
                 extraMembers);
     }
 
-    /**
-     * The top-level JSON object.
-     *
-     * @param because the last line of the text report
-     * @param summary the lines that say what was tested; null if {@code target} is present
-     * @param target extra members that depend on the kind of code under test, such as a Java class or a kernel
-     */
+    /** {@code because} is the last line of the text report. {@code summary} is null if {@code target} is present. */
     private record Document(
             String command,
             String verdict,
@@ -61,13 +54,7 @@ final class RunJson {
         }
     }
 
-    /**
-     * The JSON members that only a failed test has.
-     *
-     * @param signature a text that identifies the failure across runs
-     * @param known whether the failure was expected, for instance because the file of {@code --baseline} lists it
-     * @param counterexample the name of the counterexample's file, or null if no file was written
-     */
+    /** The members that only a failed test has. {@code counterexample} is null if no file was written. */
     private record FailureJson(
             String signature,
             boolean known,

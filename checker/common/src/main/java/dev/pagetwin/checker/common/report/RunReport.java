@@ -21,19 +21,13 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Formats the result of a run as text, JSON or HTML. A failure is either "known" or "new". A known failure is expected,
- * for instance because the file given to {@code --baseline} lists it. Only a new failure fails the run.
- *
- * @param command the command that ran, such as "check"
- */
+/** Formats the result of a run as text, JSON or HTML. */
 public record RunReport(String command, RunResult result) {
-    /** The limit for each list of tests in the short report. One bug usually fails many tests in the same way. */
+    /** The limit for each list in the short report, since one bug usually fails many tests in the same way. */
     private static final int MAX_TESTS_SHOWN = 3;
 
     private static final Pattern LINK = Pattern.compile("(?<=href=\")[^\"]+");
 
-    /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
     public List<String> longText(Colours colours, boolean quiet) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
@@ -47,14 +41,6 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    /**
-     * The short text report, in paragraphs:
-     * <ol>
-     *   <li>the new failures: all that have a counterexample, and the first few that have no counterexample;
-     *   <li>if the run is inconclusive, the first few inconclusive tests that have details;
-     *   <li>what was tested.
-     * </ol>
-     */
     public List<String> shortText(Colours colours) {
         List<String> lines = new ArrayList<>();
         addNewFailures(lines, colours);
@@ -94,7 +80,6 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    /** Appends a paragraph and a blank line, unless the paragraph is empty. */
     private static void addParagraph(List<String> lines, List<String> paragraph) {
         if (!paragraph.isEmpty()) {
             lines.addAll(paragraph);
@@ -102,7 +87,6 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    /** Formats one test: its name, its verdict and message, its details, and the path of its counterexample. */
     public static List<String> testLines(TestResult test, Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add(Output.oneLine(test.name()) + ":");
@@ -114,12 +98,10 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    /** The JSON report, as a record whose components are the JSON members. */
     public Record json() {
         return RunJson.of(command, result);
     }
 
-    /** Writes {@code index.html} to the directory, and also each test's HTML page and counterexample, if any. */
     public void writeHtml(Path directory, RunContext context) {
         Map<String, String> actualNames = new HashMap<>();
         BiConsumer<String, String> writer = (name, text) -> {
@@ -148,16 +130,11 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    /** The name of the file with a test's own HTML report. */
     public static String pageFileName(TestResult test) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
-    /**
-     * The HTML of {@code index.html}. The default is a table of the tests, but a result may bring its own renderer.
-     *
-     * @param actualNames for the usual name of each linked file, the name that it has got
-     */
+    /** {@code actualNames} maps the usual name of each linked file to the name that it has got. */
     public String indexHtml(Map<String, String> actualNames) {
         Function<VerdictLine, String> customRenderer = result.html();
         String html =

@@ -23,10 +23,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes failures as SARIF 2.1.0, the format that sites such as GitHub read to annotate source lines. Each new failure
- * becomes a SARIF "result", each checked property a "rule", and the steps of a counterexample a "code flow".
- *
- * <p>The private records mirror the objects of the SARIF schema, and their components are its JSON keys.
+ * Writes SARIF 2.1.0: a "result" per new failure, a "rule" per property, and a "code flow" per counterexample. The
+ * private records mirror the SARIF schema.
  */
 public final class Sarif {
     /** The rule violated by a counterexample that no longer reproduces. */
@@ -107,15 +105,12 @@ public final class Sarif {
 
     private Sarif() {}
 
-    /**
-     * Returns the SARIF log, ready to be written as JSON. The {@code command} becomes the id of the log, so that an
-     * upload replaces the earlier log of the same command.
-     */
+    /** {@code command} becomes the log's id, so that an upload replaces the earlier log of the same command. */
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings =
                 tests.stream().filter(Sarif::isFinding).limit(MAX_RESULTS).toList();
         Map<String, String> descriptionById = standardRules();
-        // Add any other rule that a finding violates. Such a rule has no description, so its id serves as one.
+        // Any other rule has no description, so its id serves as one.
         findings.forEach(finding -> descriptionById.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(descriptionById.keySet());
         List<Rule> rules = new ArrayList<>();
@@ -144,15 +139,10 @@ public final class Sarif {
         return List.of(new Invocation(/* executionSuccessful= */ false, List.of(error)));
     }
 
-    /**
-     * Whether a test appears in the log. Every new (unexpected) failure appears, and a known (expected) failure never
-     * does. A test that has not failed appears only if it points to a line of a file.
-     */
     private static boolean isFinding(TestResult test) {
         return test.isNewFailure() || (test.location() != null && !test.isKnownFailure());
     }
 
-    /** The description of each standard rule, by its id. */
     private static Map<String, String> standardRules() {
         Map<String, String> rules = new LinkedHashMap<>();
         rules.put(DIVERGENCE, "The implementation does what the specification does.");
@@ -160,8 +150,6 @@ public final class Sarif {
         rules.put("Crash", "The implementation throws nothing.");
         rules.put("Invariant", "Every property holds.");
         rules.put(STALE, "A committed counterexample reproduces as recorded.");
-        // Add the specification's properties. A monitor is a rule about the order of hardware events within a step. A
-        // design promise is a rule for a user's own class under test.
         Invariants.ALL.forEach(invariant -> rules.put(invariant.name(), invariant.sentence()));
         Monitors.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
         Stream.of(Liveness.values()).forEach(liveness -> rules.put(liveness.property(), liveness.sentence()));
@@ -239,7 +227,6 @@ public final class Sarif {
         return uri.toString();
     }
 
-    /** A hash of the failure's signature, which is the text that identifies the failure across runs. */
     private static Fingerprints fingerprint(String signature) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(signature.getBytes(StandardCharsets.UTF_8));

@@ -5,14 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Converts the sections of an HTML report to the variables that the Mustache template {@code sections} reads. */
 public final class SectionVariables {
     /** Begins the heading of a numeric column. */
     static final String NUMERIC = ">";
 
     private SectionVariables() {}
 
-    /** The variables of each section, by name. */
     public static List<Map<String, Object>> of(List<Section> sections) {
         List<Map<String, Object>> variables = new ArrayList<>();
         for (int i = 0; i < sections.size(); i++) {

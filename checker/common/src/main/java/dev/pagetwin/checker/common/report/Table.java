@@ -7,13 +7,11 @@ import java.util.Locale;
 import java.util.StringJoiner;
 
 /**
- * Formats a table as plain text. A column is as wide as its widest cell. If the table is then wider than a line, cells
- * wrap at spaces. If it is still too wide, the columns on the right move to another table below, which repeats the
- * first column.
+ * A plain text table. If it is too wide, cells wrap at spaces, and then the columns on the right move to another table
+ * below, which repeats the first column.
  */
 public final class Table {
     private static final String COLUMN_SEPARATOR = "  ";
-    /** The indentation of continuation lines in the first column. */
     private static final String INDENT = "  ";
 
     private static final String RIGHT_ALIGNED_MARKER = ">";
@@ -21,16 +19,12 @@ public final class Table {
     private final List<String> headings;
     private final List<List<String>> rows = new ArrayList<>();
 
-    /** Creates an empty table. A leading {@code >} in a heading marks a right-aligned column. */
+    /** A leading {@code >} in a heading marks a right-aligned column. */
     public Table(String... headings) {
         this.headings = List.of(headings);
     }
 
-    /**
-     * Adds a row, with a cell for each column.
-     *
-     * @throws IllegalArgumentException if the number of cells is not the number of columns
-     */
+    /** @throws IllegalArgumentException if the number of cells is not the number of columns */
     public Table row(Object... cells) {
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {
@@ -50,7 +44,6 @@ public final class Table {
         return cell instanceof Double d ? String.format(Locale.ROOT, "%,.1f", d) : cell.toString();
     }
 
-    /** Formats the table for a line width of {@value Wrap#WIDTH} characters. */
     public List<String> lines(Colours colours) {
         return lines(colours, Wrap.WIDTH);
     }
@@ -75,10 +68,7 @@ public final class Table {
         return heading.startsWith(RIGHT_ALIGNED_MARKER) ? heading.substring(1) : heading;
     }
 
-    /**
-     * Returns the columns of each table to print. A table has column 0, and as many further columns as fit when all
-     * cells wrap as tightly as possible. It takes one further column even if that does not fit.
-     */
+    /** A table has column 0 and at least one other, even if that does not fit. */
     private List<List<Column>> splitIntoTablesThatFit(int lineWidth) {
         List<List<Column>> tables = new ArrayList<>();
         List<Column> table = new ArrayList<>(List.of(newColumn(0)));
@@ -105,7 +95,6 @@ public final class Table {
         return new Column(index, heading.startsWith(RIGHT_ALIGNED_MARKER), cells);
     }
 
-    /** Takes one character at a time from the widest column that can still wrap, until the table fits the line. */
     private static void narrowToFit(List<Column> columns, int lineWidth) {
         int separatorsWidth = (columns.size() - 1) * COLUMN_SEPARATOR.length();
         int cellsWidth = columns.stream().mapToInt(column -> column.width).sum();
@@ -123,7 +112,6 @@ public final class Table {
         }
     }
 
-    /** Formats the cells of a row that are in the given columns. A row takes several lines if a cell wraps. */
     private static List<String> formatRow(List<String> row, List<Column> columns) {
         List<List<String>> wrappedCells = columns.stream()
                 .map(column -> column.wrap(row.get(column.index)))
@@ -142,17 +130,12 @@ public final class Table {
         return lines;
     }
 
-    /** The layout of one column. */
     private static final class Column {
-        /** The position of the column's cell in each row. */
         final int index;
 
         final boolean isRightAligned;
-        /** What a wrapped cell's lines begin with, apart from its first line. */
         final String indent;
-        /** The width that the longest word needs. */
         final int minWidth;
-        /** Starts as the width of the widest cell, and may be narrowed down to {@link #minWidth}. */
         int width;
 
         Column(int index, boolean isRightAligned, List<String> cells) {
@@ -176,7 +159,6 @@ public final class Table {
             return widest;
         }
 
-        /** Breaks a cell at spaces into lines that fit the column. */
         List<String> wrap(String cell) {
             if (cell.length() <= width) {
                 return List.of(cell);

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Renders Mustache templates as HTML pages that contain their own stylesheet and script. */
 public final class Templates {
-    /** By default, Gson escapes angle brackets. Embedded JSON thus cannot close the script element around it. */
+    /** Gson escapes angle brackets by default, so embedded JSON cannot close its script element. */
     private static final Gson GSON = new GsonBuilder().serializeNulls().create();
 
     private static final Mustache.Compiler COMPILER = Mustache.compiler()
@@ -29,7 +29,6 @@ public final class Templates {
             .emptyStringIsFalse(true)
             .zeroIsFalse(true);
 
-    /** The partials (included templates) that all pages share. They are resources in this class's package. */
     private static final Set<String> SHARED_PARTIALS = Set.of("head", "sections");
 
     private static final Map<Resources, Layout> LAYOUTS = new ConcurrentHashMap<>();
@@ -42,25 +41,18 @@ public final class Templates {
     private Templates() {}
 
     /**
-     * Renders a template, and inlines the common stylesheet and the given script. Lines end in LF.
-     *
-     * @param owner the class in whose package the template and the script are resources
-     * @param template the name of the template's resource, without {@code .mustache}
-     * @param model the values of the template's variables
-     * @param script the name of the script's resource, or empty for no script
+     * Inlines the common stylesheet and {@code script}, if that is not empty. The template (named without
+     * {@code .mustache}) and the script are resources beside {@code owner}. Lines end in LF.
      */
     public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
         return page(owner, template, model, script, /* stylesheet= */ "");
     }
 
-    /**
-     * Like the other {@code page}, but appends {@code stylesheet}, a resource of the owner, to the common stylesheet.
-     */
     public static String page(
             Class<?> owner, String template, Map<String, Object> model, String script, String stylesheet) {
         Layout layout = LAYOUTS.computeIfAbsent(new Resources(owner, template, script, stylesheet), Templates::load);
         Map<String, Object> variables = new HashMap<String, Object>(model);
-        // "controls" is the HTML of interactive controls. Only a page served by "pagetwin show --serve" has them.
+        // Only a page of "pagetwin show --serve" has controls.
         variables.putIfAbsent("controls", "");
         variables.putAll(layout.inlined());
         return layout.template().execute(variables);

@@ -15,10 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The known failures, which do not fail a run. They are listed in the file given to {@code --baseline}, which has one
- * signature per line. A signature is a text that identifies a failure across runs.
- *
- * @param isBeingRecorded whether this run creates the baseline, and so accepts every failure
+ * The known failures of {@code --baseline}, one signature per line. While it is being recorded, it accepts every
+ * failure.
  */
 public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     public static final Baseline NONE = new Baseline(Set.of(), /* isBeingRecorded= */ false);
@@ -27,21 +25,14 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
     private static final int MAX_MIB = 4;
     private static final int MAX_BYTES = MAX_MIB << 20;
 
-    /** Matches a line that Git leaves in a file with a merge conflict, such as "=======". */
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
 
-    /**
-     * Reads a baseline.
-     *
-     * @throws BadInput if the file cannot be read, or has a conflict marker
-     */
+    /** @throws BadInput if the file cannot be read, or has a conflict marker */
     public static Baseline read(Path file) {
         return read(file, UnaryOperator.identity());
     }
 
     /**
-     * Reads a baseline and checks each signature.
-     *
      * @param check validates a signature and returns its normalised form. For an invalid signature, it throws
      *     {@link IllegalArgumentException} with a message of the form "found X, expected Y"
      * @throws BadInput if the file cannot be read, or has a conflict marker or a signature that fails the check
@@ -88,7 +79,6 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
         return bytes;
     }
 
-    /** Writes the failures of a run as a baseline. */
     public static void write(Path file, RunResult result) {
         String text = result.tests().stream()
                 .filter(test -> test.verdict() == Verdict.FAIL)
@@ -101,18 +91,15 @@ public record Baseline(Set<String> signatures, boolean isBeingRecorded) {
         Output.write(file, text);
     }
 
-    /** Whether a failure with this signature counts as known. */
     public boolean accepts(String signature) {
         return isBeingRecorded || signatures.contains(Output.oneLine(signature));
     }
 
-    /** Marks the accepted failures as known. */
     public RunResult markKnownFailures(RunResult result) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();
-        // The conclusion is the text after the verdict on the run's last line. If a failure has become known, that text
-        // is out of date. Clear it, so that the last line counts the tests instead.
+        // If a failure has become known, the conclusion is out of date. Without one, the last line counts the tests.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
         return new RunResult(
                 tests, result.summary(), conclusion, result.json(), result.html(), result.hasCompleteReport());

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.result;
 
-/** The exit codes of every command. */
 public final class ExitCode {
     public static final int PASS = 0;
     public static final int FAIL = 1;

@@ -6,12 +6,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import org.apache.commons.io.input.BOMInputStream;
 
-/** Turns the bytes of a user's file into text. */
 public final class InputText {
     private InputText() {}
 
     /**
-     * Decodes UTF-8, with or without a byte order mark. Other bytes become U+FFFD, which a parser then names.
+     * Decodes UTF-8, with or without a BOM. Other bytes become U+FFFD, which a parser then names.
      *
      * @throws UncheckedIOException never, since the bytes are in memory
      */

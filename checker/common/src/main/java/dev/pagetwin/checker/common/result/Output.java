@@ -19,14 +19,14 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes files and formats messages. An I/O error becomes {@link BadInput}. No method changes one of the
- * {@link Inputs}, and only {@link #write} replaces a file that is not pagetwin's own unchanged output.
+ * Writes files, and turns an I/O error into {@link BadInput}. No method changes one of the {@link Inputs}, and only
+ * {@link #write} replaces a file that is not pagetwin's own unchanged output.
  */
 public final class Output {
     private Output() {}
 
     /**
-     * Rejects an unwritable directory before the run starts. The directory need not exist yet.
+     * The directory need not exist yet.
      *
      * @throws BadInput if the path, or its nearest existing parent, is not a writable directory
      */
@@ -51,10 +51,8 @@ public final class Output {
     }
 
     /**
-     * Rejects an unwritable file before the run starts.
+     * {@code file} is null if the option was not given.
      *
-     * @param option the command-line option that names the file, for the error message
-     * @param file null if the option was not given; nothing is checked then
      * @throws BadInput if the path is a directory, device, pipe or socket, or its directory is not writable
      */
     public static void checkWritableFile(String option, @Nullable Path file) {
@@ -188,7 +186,6 @@ public final class Output {
         return line.toString();
     }
 
-    /** The name of an enum constant in lower case, as it is written on the command line and in JSON. */
     public static String lowerCaseName(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }

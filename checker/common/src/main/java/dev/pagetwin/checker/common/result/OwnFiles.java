@@ -28,7 +28,6 @@ final class OwnFiles {
         return file.toString().endsWith(".html");
     }
 
-    /** The bytes to store for a text. */
     static byte[] content(Path file, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (!isPage(file)) {

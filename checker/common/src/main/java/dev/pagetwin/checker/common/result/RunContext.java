@@ -6,16 +6,13 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The settings and services for one run of a command, whichever kind of code it tests: a Java class, a C file or a
- * kernel.
+ * The settings and services for one run of a command.
  *
- * @param budget how long to search, as a time or a number of steps
  * @param threads the number of threads, or null for the default
  * @param out the directory for counterexamples; it may not exist yet
- * @param html whether an HTML report will be written. If not, the run can skip work that only that report needs
- * @param progress receives updates on how much of the work is done
- * @param stop is set when the user presses Ctrl-C. The run should then return the results that it has so far
- * @param baseline the known failures. A search should neither shrink such a failure nor stop because of it
+ * @param html whether an HTML report will be written; if not, the run can skip the work for it
+ * @param stop is set at Ctrl-C; the run should then return its results so far
+ * @param baseline the known failures, which a search should neither shrink nor stop at
  * @param errors receives the messages of errors that do not end the run, such as an unwritable or malformed file. They
  *     are printed last, and make the exit code 2 (125 with {@code --bisect})
  */
@@ -45,15 +42,11 @@ public record RunContext(
         return new RunContext(other, seed, threads, out, html, progress, stop, baseline, errors);
     }
 
-    /** Whether a test has failed, and its failure is neither marked as known nor listed in the baseline. */
     public boolean failsRun(TestResult test) {
         return test.isNewFailure() && !baseline.accepts(test.signature());
     }
 
-    /**
-     * Runs an action that writes a file, and returns whether it succeeded. An error goes to {@link #errors} and is not
-     * thrown, so that a full disk does not cost the user the results of the run.
-     */
+    /** Returns whether the write succeeded. An error goes to {@link #errors}, so that a full disk loses no results. */
     public boolean tryWrite(Runnable writer) {
         try {
             writer.run();

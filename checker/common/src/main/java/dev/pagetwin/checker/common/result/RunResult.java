@@ -6,14 +6,12 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of all tests in one run of a command, and what the reports need to present them. The output of a run ends
- * with a <em>last line</em> that gives the verdict and its reason, such as "PASS: 1 test passed".
+ * The results of all tests in one run of a command.
  *
  * @param summary lines that say what was tested
  * @param conclusion the reason on the last line; if empty, {@link #counts} is used instead
- * @param json a record whose components are added to the JSON report, or null. By convention, measured times go in its
- *     last component, named {@code timing}
- * @param html renders the run's HTML report, given the last line; null to get a plain table of the tests
+ * @param json a record whose components are added to the JSON report, or null
+ * @param html renders the HTML report, given the last line; null for a plain table of the tests
  * @param hasCompleteReport whether the run has a separate report of all its tests. If so, the short text report refers
  *     to it for omitted failures, and the last line is printed without wrapping
  */
@@ -43,10 +41,7 @@ public record RunResult(
         return new RunResult(List.of(TestResult.of("run", Verdict.INCONCLUSIVE, line)), List.of());
     }
 
-    /**
-     * The verdict is FAIL if a test has a new failure, which is a failure that was not expected. Otherwise it is
-     * INCONCLUSIVE if any test is inconclusive or no test ran, and PASS in all other cases.
-     */
+    /** FAIL for a new failure; else INCONCLUSIVE if a test is inconclusive or none ran; else PASS. */
     public Verdict verdict() {
         if (hasFailed()) {
             return Verdict.FAIL;
@@ -55,30 +50,23 @@ public record RunResult(
         return count(Verdict.INCONCLUSIVE) > 0 || noTestRan ? Verdict.INCONCLUSIVE : Verdict.PASS;
     }
 
-    /** The verdict of a run with these results. */
     public static Verdict verdictOf(List<TestResult> tests) {
         return new RunResult(tests, List.of()).verdict();
     }
 
-    /** Whether any test has a new (unexpected) failure. */
     public boolean hasFailed() {
         return tests.stream().anyMatch(TestResult::isNewFailure);
     }
 
-    /** The last line of the output: the verdict and its reason. */
     public String lastLine() {
         return verdictLine().text();
     }
 
-    /** The two parts of the {@link #lastLine}. */
     public VerdictLine verdictLine() {
         return new VerdictLine(verdict(), conclusion.isEmpty() ? counts() : conclusion);
     }
 
-    /**
-     * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". A known failure is an expected failure. If the run
-     * is inconclusive, the text also has the message of the first inconclusive test.
-     */
+    /** For example "3 PASS, 1 FAIL (1 known)". An inconclusive run also gets its first inconclusive message. */
     public String counts() {
         long known = tests.stream().filter(TestResult::isKnownFailure).count();
         List<String> parts = new ArrayList<>();
@@ -105,10 +93,7 @@ public record RunResult(
         return tests.stream().filter(test -> test.verdict() == verdict).count();
     }
 
-    /**
-     * Returns these results for a run that was interrupted. Such a run must not pass, so an inconclusive test is added,
-     * unless there already is one.
-     */
+    /** An interrupted run must not pass, so this adds an inconclusive test if there is none. */
     public RunResult interrupted() {
         if (count(Verdict.INCONCLUSIVE) > 0) {
             return this;

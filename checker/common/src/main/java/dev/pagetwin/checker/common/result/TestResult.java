@@ -7,20 +7,12 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of one test, such as the replay of a counterexample, or a random search.
- *
  * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
- * @param signature one line that identifies a failure across runs. The file of known failures ({@code --baseline})
- *     lists such lines
- * @param title a short name of the failure. The last line of a kernel's report names the failures by their titles,
- *     and counts equal titles once
- * @param detail further text, possibly empty
- * @param counterexample the file written for this failure, or null
+ * @param signature one line that identifies a failure across runs, as {@code --baseline} lists it
+ * @param title a short name of the failure; the last line of a kernel's report counts equal titles once
  * @param location the line of a file that the SARIF report annotates, or null
  * @param html renders a self-contained HTML report of this test; null if the test has no such report
- * @param outcomes for a litmus test (a short program that is run many times), the table of the values that its runs
- *     observed; else null. {@code detail} has the same table as text
- * @param excuse why a FAIL or an INCONCLUSIVE does not count against the code under test; usually {@code NONE}
+ * @param outcomes a litmus test's table, which {@code detail} has as text; else null
  */
 public record TestResult(
         String name,
@@ -42,7 +34,6 @@ public record TestResult(
         detail = Text.escapeWithinLines(detail);
     }
 
-    /** Why a FAIL or an INCONCLUSIVE does not count against the code under test. */
     public enum Excuse {
         NONE,
         /** The failure is expected, and so does not fail the run. */
@@ -51,19 +42,12 @@ public record TestResult(
         BEYOND_MODEL
     }
 
-    /**
-     * Where a failure is reported.
-     *
-     * @param line counted from 1
-     * @param rule the name of the violated property
-     * @param trace the steps that lead to the failure; may be empty
-     */
+    /** {@code line} counts from 1, and {@code rule} names the violated property. */
     public record Location(String file, int line, String rule, List<Step> trace) {}
 
-    /** One step of a {@link Location}'s trace, and the line that holds it. */
     public record Step(String file, int line, String text) {}
 
-    /** A result whose signature and title are both "name: message", and which has none of the optional parts. */
+    /** The signature and the title are both "name: message". */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
         return new TestResult(
@@ -85,7 +69,6 @@ public record TestResult(
                 name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
-    /** Sets both the signature and the title to this text. */
     public TestResult withSignature(String signature) {
         return withSignature(signature, signature);
     }
@@ -120,7 +103,6 @@ public record TestResult(
                 name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
-    /** Marks this failure as expected. */
     public TestResult asKnown() {
         return excused(Excuse.KNOWN);
     }
@@ -130,12 +112,10 @@ public record TestResult(
                 name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
-    /** Whether this failure is expected, and so does not fail the run. */
     public boolean isKnownFailure() {
         return excuse == Excuse.KNOWN;
     }
 
-    /** Whether the test is inconclusive only because pagetwin's model of Linux cannot answer its question. */
     public boolean isBeyondModel() {
         return excuse == Excuse.BEYOND_MODEL;
     }
@@ -152,7 +132,6 @@ public record TestResult(
         return verdict == Verdict.INCONCLUSIVE;
     }
 
-    /** The verdict and the message, as in "FAIL (known): message". */
     public String text() {
         return verdict + (isKnownFailure() ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
     }

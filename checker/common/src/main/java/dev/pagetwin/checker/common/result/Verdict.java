@@ -3,9 +3,8 @@ package dev.pagetwin.checker.common.result;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The result of a test or of a whole run. Output uses these names. */
+/** The result of a test or a run. Output uses these names. */
 public enum Verdict {
-    /** The target behaved as specified. */
     PASS,
     /** The target violated the specification, or an expected failure did not reproduce. */
     FAIL,
@@ -16,7 +15,6 @@ public enum Verdict {
     /** A seeded bug failed as expected. Counts as a pass. */
     REPRODUCED;
 
-    /** The exit code of a run with this result. */
     public int exitCode() {
         return switch (this) {
             case PASS, REPRODUCED -> ExitCode.PASS;

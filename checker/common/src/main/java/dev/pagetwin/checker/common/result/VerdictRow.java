@@ -4,17 +4,11 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * One row of a verdict table. The stages of a check only produce evidence, which is a record of what happened. A table
- * of these rows then turns the evidence into a verdict, and the first row that matches decides. A row is written as:
- *
- * <pre>
- * when(SomeEvidence.class, "the condition in words", evidence -&gt; ...).then(Verdict.FAIL, "the reason")
- * </pre>
- *
- * @param reason why the evidence gets this verdict, for the manual
+ * A row of a table that turns the evidence of a check's stages into a verdict. The first matching row decides.
+ * {@code reason} is for the manual.
  */
 public record VerdictRow(Premise premise, Verdict verdict, TestResult.Excuse excuse, String reason) {
-    /** The evidence that a row applies to. {@code condition} says in words what {@code matches} tests. */
+    /** {@code condition} says in words what {@code matches} tests. */
     public record Premise(Class<?> kind, String condition, Predicate<Object> matches) {
         public VerdictRow then(Verdict verdict, String reason) {
             return new VerdictRow(this, verdict, TestResult.Excuse.NONE, reason);
@@ -43,7 +37,7 @@ public record VerdictRow(Premise premise, Verdict verdict, TestResult.Excuse exc
         return new Premise(kind, "always", kind::isInstance);
     }
 
-    /** The row of a table that decides. The last row of each kind of evidence must have no condition. */
+    /** The last row of each kind of evidence must have no condition. */
     public static VerdictRow matching(List<VerdictRow> table, Object evidence) {
         return table.stream()
                 .filter(row -> row.premise.matches.test(evidence))
@@ -51,7 +45,6 @@ public record VerdictRow(Premise premise, Verdict verdict, TestResult.Excuse exc
                 .orElseThrow();
     }
 
-    /** This row's result for a test. */
     public TestResult result(String test, String message) {
         return TestResult.of(test, verdict, message).excused(excuse);
     }

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.common.text;
 import java.util.List;
 import java.util.Locale;
 
-/** Counts and lists for sentences. */
 public final class Phrases {
     private Phrases() {}
 

@@ -4,7 +4,6 @@ import java.util.Comparator;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Spelling suggestions for mistyped names. */
 public final class Suggestion {
     private Suggestion() {}
 

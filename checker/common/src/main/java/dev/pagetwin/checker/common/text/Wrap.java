@@ -5,27 +5,24 @@ import java.util.List;
 
 /** Breaks text into lines of at most {@value #WIDTH} characters. */
 public final class Wrap {
-    /** The widest line. */
     public static final int WIDTH = 80;
 
-    /** The least room for text on a line. If a long prefix leaves less, the line exceeds the width instead. */
+    /** If a long prefix leaves less room than this, the line exceeds the width instead. */
     private static final int MIN_ROOM = 16;
 
     private Wrap() {}
 
-    /** Wraps text at spaces. The first line begins with the prefix, and later lines are indented by its length. */
+    /** The first line begins with the prefix, and later lines are indented by its length. */
     public static List<String> words(String prefix, String text) {
         return words(prefix, text, WIDTH);
     }
 
-    /** Like {@link #words(String, String)}, but with the given width in place of {@link #WIDTH}. */
     public static List<String> words(String prefix, String text, int width) {
         return pieces(prefix, List.of(text.split(" ")), " ", width);
     }
 
     /**
-     * Like {@link #words(String, String)}, but for pieces of text that may contain spaces. Pieces on the same line are
-     * separated by {@code gap}. A piece is split only if it is too long for a line of its own.
+     * Wraps between pieces, which {@code gap} separates. Splits a piece only if it is too long for a line of its own.
      */
     public static List<String> pieces(String prefix, List<String> pieces, String gap) {
         return pieces(prefix, pieces, gap, WIDTH);

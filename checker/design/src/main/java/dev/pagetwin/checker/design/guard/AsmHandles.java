@@ -4,14 +4,10 @@ import org.objectweb.asm.Handle;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/**
- * Converts between invoke instructions and the {@link Handle} with which the ASM library describes a method. The kind
- * of a handle, which ASM calls its tag, says how the method is invoked: static, virtual, and so on.
- */
+/** Converts between invoke instructions and ASM's {@link Handle}. */
 final class AsmHandles {
     private AsmHandles() {}
 
-    /** The kind of method handle that corresponds to an invoke instruction. */
     static int handleKind(int opcode) {
         return switch (opcode) {
             case Opcodes.INVOKESTATIC -> Opcodes.H_INVOKESTATIC;
@@ -21,7 +17,6 @@ final class AsmHandles {
         };
     }
 
-    /** The invoke instruction that calls the method of a handle. */
     static int invokeOpcode(Handle method) {
         return switch (method.getTag()) {
             case Opcodes.H_INVOKESTATIC -> Opcodes.INVOKESTATIC;
@@ -32,16 +27,14 @@ final class AsmHandles {
     }
 
     /**
-     * The descriptor of a static method that can stand for the given method. An instance method gets its receiver as
-     * the first parameter, and a constructor returns the new object. For example, {@code void lock()} of the class
-     * {@code Lock} becomes {@code static void lock(Lock)}.
+     * For example, {@code void lock()} of {@code Lock} becomes {@code static void lock(Lock)}. A constructor returns
+     * the new object.
      */
     static String staticDescriptor(Handle method, Type receiver) {
         return switch (method.getTag()) {
             case Opcodes.H_INVOKESTATIC -> method.getDesc();
             case Opcodes.H_NEWINVOKESPECIAL ->
                 Type.getMethodDescriptor(receiver, Type.getArgumentTypes(method.getDesc()));
-            // Insert the receiver after the opening parenthesis of the descriptor.
             default -> "(" + receiver.getDescriptor() + method.getDesc().substring(1);
         };
     }

@@ -4,13 +4,10 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A rule that intercepts a design's calls of some JDK methods, and runs other code in their place.
- *
- * @param type the class or interface that has the methods. The rule also covers its subtypes
- * @param methods matches either a method's name, or its name and parameter descriptors, such as {@code wait(J)}
+ * A guard: code that runs in place of a design's calls of some JDK methods of {@code type} and its subtypes.
+ * {@code methods} matches a name, or a name with parameter descriptors, such as {@code wait(J)}.
  */
 record CallGuard(Class<?> type, Pattern methods, Replacement replacement) {
-    /** Runs in place of a call, and gives its result. */
     interface Replacement {
         /** @throws Throwable if the original method does, or the hook is aborted */
         @Nullable

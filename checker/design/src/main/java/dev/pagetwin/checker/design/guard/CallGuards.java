@@ -17,16 +17,10 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * The run-time side of the guards, which keep a user's design (the implementation under test) from ending the process,
- * blocking, or depending on chance. A guard is code that runs in place of a call of the JDK, such as
- * {@code System.exit}.
- *
- * <p>{@link #ALL} lists every {@link CallGuard}. {@link CallGuardingVisitor} and {@link WorkCountingVisitor} rewrite
- * the design's bytecode so that it calls the public methods of this class. The visitors name these methods in strings,
- * so renaming a method here means changing those strings too.
+ * The run-time side of the guards, which keep a design from ending the process, blocking, or depending on chance.
+ * {@link CallGuardingVisitor} and {@link WorkCountingVisitor} name the public methods in strings: rename those too.
  */
 public final class CallGuards {
-    /** The guards for the methods that end the process. Each string is a regular expression for method names. */
     private static final List<CallGuard> EXITS = List.of(
             new CallGuard(System.class, "exit", call -> exit(call.name())),
             new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
@@ -36,7 +30,6 @@ public final class CallGuards {
             .flatMap(List::stream)
             .toList();
 
-    /** The method {@link #link}, as rewritten bytecode refers to it. */
     static final Handle LINK = new Handle(
             Opcodes.H_INVOKESTATIC,
             Type.getInternalName(CallGuards.class),
@@ -54,22 +47,16 @@ public final class CallGuards {
 
     private CallGuards() {}
 
-    /**
-     * Fails the test, since the design has tried to end the process. Always throws; a guard just needs a return type.
-     */
+    /** Always throws; a guard just needs a return type. */
     private static Object exit(String method) {
         // The hang detector completes the message with the name of the design's running method.
         throw HangDetector.abortAsFailure("calls " + method);
     }
 
     /**
-     * The bootstrap method of the {@code invokedynamic} instruction that replaces a guarded call. The JVM calls it once
-     * for each such instruction. The returned call site packs the call's arguments into an array, and passes the array
-     * to {@link Site#call}.
+     * The bootstrap method of a guarded call. {@code guard} is an index in {@link #ALL}, and {@code place} a file and
+     * line.
      *
-     * @param original the method that the design meant to call
-     * @param guard the index of the call's guard in {@link #ALL}
-     * @param place the file and line of the call
      * @throws ReflectiveOperationException if pagetwin's own classes are damaged
      */
     public static CallSite link(
@@ -82,12 +69,7 @@ public final class CallGuards {
         return new ConstantCallSite(MethodHandles.explicitCastArguments(guarded, type));
     }
 
-    /**
-     * One guarded call in the design's code. {@link #link} finds the method {@code call} by its name.
-     *
-     * @param method describes the method that the design meant to call
-     * @param original invokes that method
-     */
+    /** {@link #link} finds the method {@code call} by its name. */
     private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original, String place) {
         @Nullable
         Object call(Object[] arguments) throws Throwable {
@@ -113,19 +95,13 @@ public final class CallGuards {
         }
     }
 
-    /**
-     * Called before the design uses something nondeterministic, such as {@code new Random()} or {@code System.in}.
-     *
-     * @throws RuntimeException always, to end the test without a verdict
-     */
+    /** @throws RuntimeException always, to end the test without a verdict */
     public static void refuse(String message) {
         throw NondeterminismGuards.refuse(message);
     }
 
     /**
-     * Called at the start of each catch block in the design. A design may handle its own exceptions. But it must not
-     * swallow an error that would be an oops in a real kernel. Such errors are a failed assertion, a JVM error such as
-     * a stack overflow, and an invalid call from the design into the modelled kernel.
+     * Called at the start of each catch block. A design must not swallow what would be an oops in a real kernel.
      *
      * @throws RuntimeException or an error, if the design must not catch {@code thrown}
      */
@@ -135,12 +111,10 @@ public final class CallGuards {
         }
     }
 
-    /** Whether the modelled kernel has thrown this exception to reject a call from the design. */
     private static boolean isInvalidKernelCall(Throwable thrown) {
         if (!(thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)) {
             return false;
         }
-        // The top frame of the stack trace tells who has thrown the exception.
         StackTraceElement[] stack = thrown.getStackTrace();
         return stack.length > 0 && stack[0].getClassName().startsWith("dev.pagetwin.impl.");
     }

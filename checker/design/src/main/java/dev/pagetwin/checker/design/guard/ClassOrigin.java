@@ -5,17 +5,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Tells by the name of a class loader whether a class belongs to a user's design, or to one of its libraries. */
 public final class ClassOrigin {
-    /** The name of the class loader of a design's libraries. A report names the design's line that called them. */
     public static final String LIBRARY_LOADER = "design-library";
 
     private ClassOrigin() {}
 
-    /** Whether the class belongs to a user's design. */
     public static boolean isInDesign(Class<?> type) {
         return hasName(type.getClassLoader(), CodeOrigin.DESIGN_LOADER);
     }
 
-    /** Whether the loader loads the libraries of a user's design. Null stands for the JDK's bootstrap loader. */
+    /** Null stands for the JDK's bootstrap loader. */
     public static boolean loadsLibraries(@Nullable ClassLoader loader) {
         return hasName(loader, LIBRARY_LOADER);
     }

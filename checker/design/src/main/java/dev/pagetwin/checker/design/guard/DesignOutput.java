@@ -7,11 +7,8 @@ import java.nio.charset.Charset;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Suppresses what a user's design (the implementation under test) prints, since a search calls its methods millions of
- * times. To report a failure, {@link #rerunAndPrint} repeats the failing steps and lets their output through.
- *
- * <p>The class replaces {@code System.out} and {@code System.err}. A write counts as the design's if one of the
- * design's methods is on the stack, so output through a logger or {@code printStackTrace} is covered too.
+ * Suppresses what a design prints, since a search calls it millions of times. A write is the design's if one of its
+ * methods is on the stack, which covers loggers and {@code printStackTrace} too.
  */
 public final class DesignOutput {
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -19,15 +16,13 @@ public final class DesignOutput {
     /** The limit on the collected output, so that printing in an endless loop does not flood the terminal. */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** Collects the design's output while this thread is in {@link #rerunAndPrint}; null otherwise. */
     private static final ThreadLocal<@Nullable ByteArrayOutputStream> RECORDING = new ThreadLocal<>();
 
-    /** Whether any design has tried to print so far. If not, {@link #rerunAndPrint} need not repeat the steps. */
+    /** If not, {@link #rerunAndPrint} need not repeat the steps. */
     private static volatile boolean anyDesignPrints;
 
     private DesignOutput() {}
 
-    /** Filters {@code System.out} and {@code System.err} from now on. The output of other code passes unchanged. */
     public static synchronized void intercept() {
         if (!(System.out instanceof Filtered)) {
             System.setOut(new Filtered(System.out));
@@ -59,12 +54,9 @@ public final class DesignOutput {
         return STACK.walk(frames -> frames.anyMatch(frame -> ClassOrigin.isInDesign(frame.getDeclaringClass())));
     }
 
-    /**
-     * Drops or collects the design's output, and passes all other output on. Overriding the two {@code write} methods
-     * is enough, since a {@code PrintStream} sends all text through them.
-     */
+    /** Overriding the two {@code write} methods is enough, since a {@code PrintStream} sends all text through them. */
     private static final class Filtered extends PrintStream {
-        /** The hang detector allows each step a limited number of loop iterations. A write counts as this many. */
+        /** A write counts as this many loop iterations for the hang detector. */
         private static final int COST = 20;
 
         Filtered(PrintStream original) {

@@ -8,11 +8,9 @@ import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.Handle;
 
 /**
- * Finds the guard of a method. Outside the {@code java} packages, supertypes are read from class files, since a class
- * cannot be loaded while it is rewritten.
+ * Outside the {@code java} packages, reads supertypes from class files: a class cannot be loaded while it is rewritten.
  */
 record GuardFinder(ClassLoader loader) {
-    /** The index of the method's guard in {@link CallGuards#ALL}, if it has one. */
     OptionalInt find(Handle method) {
         for (int i = 0; i < CallGuards.ALL.size(); i++) {
             CallGuard guard = CallGuards.ALL.get(i);

@@ -11,19 +11,9 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tracks the locks that one instance of a user's design (the implementation under test) takes, and checks them against
- * two {@link LockRules}. First, a hook (a method of the design that the modelled kernel calls) must return with no lock
- * held. Second, locks must always be taken in the same order.
- *
- * <p>pagetwin rewrites the design's bytecode so that it reports its locking to the static methods of this class. These
- * methods find the current {@code JavaLocks} in a thread-local variable, which {@link #runGuarded} sets for the length
- * of one step of a test. At other times, the static methods do nothing. So the rules do not apply while the kernel
- * boots, or in a bulk call. Of the trials that run when a design is loaded, only those with a failing trylock are
- * tracked.
- *
- * <p>There are two kinds of lock: explicit locks from {@code java.util.concurrent}, and the monitors of
- * {@code synchronized}. The design reports when it enters a monitor, but not when it exits. Instead, this class asks
- * the JVM which monitors are still held.
+ * Checks the locks of one design instance against {@link LockRules}. The rewritten bytecode calls the static methods,
+ * which do nothing outside {@link #runGuarded}: at boot, in a bulk call, and in the trials at load time other than
+ * those with a failing trylock. Monitor exits are not reported; this class asks the JVM which are still held.
  */
 public final class JavaLocks implements StepGuard {
     /** The tracker for the step that this thread is running; null between steps. */
@@ -32,19 +22,12 @@ public final class JavaLocks implements StepGuard {
     private final LockRules rules;
     private final UnaryOperator<Object> identityOfLock;
 
-    /**
-     * A lock, compared by identity.
-     *
-     * @param monitor true for the monitor that {@code synchronized (object)} takes; false for the explicit lock that
-     *     {@code object.lock()} takes. One object can have both
-     */
+    /** A lock, compared by identity. One object can have both a monitor and an explicit lock. */
     public record Key(Object object, boolean monitor) {
-        /** The key of the lock that {@code object.lock()} takes. */
         public static Key explicit(Object object) {
             return new Key(object, /* monitor= */ false);
         }
 
-        /** The key of the lock that {@code synchronized (object)} takes. */
         public static Key monitorOf(Object object) {
             return new Key(object, /* monitor= */ true);
         }
@@ -61,7 +44,6 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * @param names gives the name of a lock for error messages
      * @param identityOfLock maps the read half and the write half of a read-write lock to the same object, and any
      *     other lock to itself
      */
@@ -75,8 +57,6 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Runs a step, tracks the locks that this thread takes during it, and returns the step's result.
-     *
      * @throws LockRules.Violation if a lock is still held afterwards. This covers the hooks that the design inherits
      *     from pagetwin, which do not call {@link #hookReturns}
      */
@@ -95,7 +75,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    /** Forgets the monitors that this thread no longer holds. Asking the JVM also covers an exit by an exception. */
+    /** Asking the JVM also covers an exit by an exception. */
     private void dropExitedMonitors() {
         rules.releaseIf(taken -> taken.lock() instanceof Key key && key.monitor() && !Thread.holdsLock(key.object()));
     }
@@ -115,10 +95,7 @@ public final class JavaLocks implements StepGuard {
 
     // ---- called by LockGuards and by the design's rewritten bytecode. A "place" is a file and line of the design.
 
-    /**
-     * Called before the design tries to take an explicit lock. Returns true if the trylock must fail, because the test
-     * pretends that another CPU holds the lock.
-     */
+    /** True if the test pretends that another CPU holds the lock. */
     public static boolean mustTrylockFail(Object lock, String place) {
         JavaLocks locks = IN_STEP.get();
         if (locks == null) {
@@ -129,12 +106,7 @@ public final class JavaLocks implements StepGuard {
         return locks.rules.decideWhetherTrylockFails(new LockAcquisition(key, place, /* shared= */ false));
     }
 
-    /**
-     * Called when the design has taken an explicit lock.
-     *
-     * @param shared whether the lock was taken for reading
-     * @param waits false for a trylock, which cannot deadlock
-     */
+    /** {@code waits} is false for a trylock, which cannot deadlock. */
     public static void reportLocked(Object lock, String place, boolean shared, boolean waits) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
@@ -144,7 +116,6 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    /** Called when the design has released an explicit lock. */
     public static void reportUnlocked(Object lock) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
@@ -166,11 +137,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    /**
-     * Called before a hook returns. Checks that no explicit lock is held.
-     *
-     * @throws RuntimeException if the kernel has called the hook, and a lock is held
-     */
+    /** @throws RuntimeException if the kernel has called the hook, and a lock is held */
     public static void hookReturns() {
         JavaLocks locks = IN_STEP.get();
         if (locks == null || !locks.rules.holdsAny(JavaLocks::isExplicit)) {
@@ -193,10 +160,7 @@ public final class JavaLocks implements StepGuard {
         return taken.lock() instanceof Key key && !key.monitor();
     }
 
-    /**
-     * Whether the returning method was called by the user's code. The stack then has at least two frames of the user's
-     * code.
-     */
+    /** True if the stack has at least two frames of the user's code. */
     private static boolean isCalledByDesign() {
         long userFrames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.filter(frame -> ClassOrigin.isInDesign(frame.getDeclaringClass()))

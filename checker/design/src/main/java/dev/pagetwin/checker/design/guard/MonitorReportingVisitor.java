@@ -11,13 +11,8 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/**
- * An ASM visitor that rewrites one method of a user's design (the implementation under test), so that {@link JavaLocks}
- * can check its locking. The rewritten method reports each monitor ({@code synchronized}) that it enters. A hook, which
- * is a method that the modelled kernel calls, also reports when it returns, since it must hold no lock then.
- */
+/** Makes a method report to {@link JavaLocks} each monitor that it enters and, if it is a hook, its return. */
 final class MonitorReportingVisitor extends MethodVisitor {
-    /** The name and descriptor of each hook. */
     private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
             .flatMap(hooks -> Stream.of(hooks.getMethods()))
             .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
@@ -28,7 +23,6 @@ final class MonitorReportingVisitor extends MethodVisitor {
     private final int access;
     private final String name;
     private final boolean isHook;
-    /** The source line of the instruction that is being visited. */
     private int line;
 
     MonitorReportingVisitor(
@@ -41,10 +35,7 @@ final class MonitorReportingVisitor extends MethodVisitor {
         this.isHook = HOOKS.contains(name + descriptor);
     }
 
-    /**
-     * Reports the monitor of a {@code synchronized} method: {@code this}, or the class if the method is static. No line
-     * number is known yet, so the report gives the method's name in place of a line.
-     */
+    /** No line number is known yet, so a {@code synchronized} method reports its name in place of a line. */
     @Override
     public void visitCode() {
         super.visitCode();
@@ -52,7 +43,6 @@ final class MonitorReportingVisitor extends MethodVisitor {
             return;
         }
         if ((access & Opcodes.ACC_STATIC) == 0) {
-            // Push "this", which is local variable 0.
             super.visitVarInsn(Opcodes.ALOAD, 0);
         } else {
             super.visitLdcInsn(Type.getObjectType(className));
@@ -79,7 +69,6 @@ final class MonitorReportingVisitor extends MethodVisitor {
         super.visitInsn(opcode);
     }
 
-    /** Emits {@code JavaLocks.entersMonitor(object, place)}, which pops the object from the operand stack. */
     private void reportMonitor(String place) {
         super.visitLdcInsn(place);
         emitCallOfJavaLocks("entersMonitor", "(Ljava/lang/Object;Ljava/lang/String;)V");

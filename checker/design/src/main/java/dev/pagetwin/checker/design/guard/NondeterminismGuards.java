@@ -31,13 +31,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.objectweb.asm.Handle;
 
 /**
- * The guards for the JDK methods whose effect differs from run to run: random numbers, clocks, threads and input. A
- * guard is code that runs in place of such a method. A design (the implementation under test) must be deterministic, or
- * its counterexamples would not replay. So the first such call ends the test without a verdict, and the message says
- * what to use instead. As an exception, a library's static initialiser may read the system clock.
+ * Guards random numbers, clocks, threads and input. A nondeterministic design's counterexamples would not replay, so
+ * the first such call ends the test without a verdict.
  */
 final class NondeterminismGuards {
-    // The remedies: what the design should use instead. Each text completes the message "it uses X, and needs ...".
+    // Each text completes the message "it uses X, and needs ...".
     private static final String NEEDS_SEED = "a Random with a fixed seed";
     private static final String NEEDS_COUNTER = "a counter in place of the clock";
     private static final String NEEDS_ONE_THREAD = "to do all work in the hook's own thread";
@@ -51,11 +49,6 @@ final class NondeterminismGuards {
             "java/util/Date", NEEDS_COUNTER,
             "java/util/GregorianCalendar", NEEDS_COUNTER);
 
-    /**
-     * Each row has a type, a regular expression for methods of that type or its subtypes, and the remedy. The
-     * expression matches either a method's name, or its name followed by the JVM descriptors of its parameters. For
-     * example, {@code create\(\)} matches only the {@code create} that has no parameters.
-     */
     static final List<CallGuard> GUARDS = List.of(
             refuseCalls(Math.class, "random", NEEDS_SEED),
             refuseCalls(StrictMath.class, "random", NEEDS_SEED),
@@ -91,7 +84,6 @@ final class NondeterminismGuards {
             refuseCalls(Socket.class, "getInputStream", NEEDS_NO_INPUT),
             refuseCalls(Selector.class, "select", NEEDS_NO_INPUT));
 
-    /** The message for a use of {@code System.in}. */
     static final String STANDARD_INPUT = message("System.in", NEEDS_NO_INPUT);
 
     private NondeterminismGuards() {}
@@ -102,13 +94,10 @@ final class NondeterminismGuards {
         });
     }
 
-    /**
-     * Returns the error message for a nondeterministic constructor, such as {@code new Random()}, and otherwise null.
-     */
     static @Nullable String messageForConstructor(Handle method) {
         String owner = method.getOwner();
         String remedy = REMEDY_BY_CONSTRUCTOR.get(owner);
-        // Only the constructor without arguments is refused. With a seed, for example, Random is deterministic.
+        // With a seed, for example, Random is deterministic.
         boolean isNoArgConstructor =
                 method.getName().equals("<init>") && method.getDesc().equals("()V");
         if (remedy == null || !isNoArgConstructor) {
@@ -122,10 +111,7 @@ final class NondeterminismGuards {
         return "the design is not deterministic: it uses " + used + ", and needs " + remedy;
     }
 
-    /**
-     * Ends the test by throwing {@link Unsupported}, with the design's current line before the message. Never returns;
-     * the return type only lets a caller write {@code throw refuse(...)}.
-     */
+    /** Always throws {@link Unsupported}; the return type only lets a caller write {@code throw refuse(...)}. */
     static RuntimeException refuse(String message) {
         return HangDetector.abort(new Unsupported(ThrowSites.currentLineOfDesign() + ": " + message));
     }

@@ -5,16 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 
-/**
- * The only wait of a design (the implementation under test) that really takes time. A design runs in one thread, and a
- * reentrant lock is unavailable only if another thread holds it. Such a lock must therefore be in a static field, and
- * a parallel run of the search is using it.
- */
+/** Waits for a static lock that a parallel run of the search holds. No other wait of a design takes real time. */
 final class StaticLockWait {
     /**
-     * A lock in a static field counts as abandoned after this many idle samples. A sample is idle if the lock is held
-     * although no thread is running the design's code. One idle sample is not enough, since the design's code may start
-     * or end between the check of the lock and the check of the threads.
+     * A sample is idle if the lock is held while no thread runs the design. One is not enough, since the design's code
+     * may start or end between the two checks.
      */
     private static final int IDLE_SAMPLES_UNTIL_ABANDONED = 100;
 
@@ -22,10 +17,7 @@ final class StaticLockWait {
 
     private StaticLockWait() {}
 
-    /**
-     * Takes the lock, or ends the test if the run that holds the lock has abandoned it. {@link #runsHook} names this
-     * method in a string.
-     */
+    /** Ends the test if the lock is abandoned. {@link #runsHook} names this method in a string. */
     static void waitForOtherRun(Lock lock) throws InterruptedException {
         int idleSamples = 0;
         while (!lock.tryLock(SAMPLE_MILLIS, TimeUnit.MILLISECONDS)) {

@@ -23,27 +23,15 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The guards for the JDK's blocking methods. A guard is code that runs in place of such a method. A design (the
- * implementation under test) runs in one thread, so nothing could ever end a wait. A call that can return at once is
- * made as usual. For a call that would block, no real time passes:
- *
- * <ul>
- *   <li>Without a timeout, the call is reported as a hang. A deadline, as in {@code awaitUntil}, is not a timeout.
- *   <li>With a timeout, it times out at once. A sleep likewise returns at once. But a wait or sleep of more than
- *       {@link #HUNG_SECONDS} is reported as a hang too.
- * </ul>
- *
- * <p>In the tables below, each guard has a type and a regular expression for its methods. The expression matches a
- * method's name. If only the overloads with a timeout can block, a suffix such as {@link #TIMEOUT_FIRST} selects them.
+ * Guards the JDK's blocking methods. A design runs in one thread, so nothing could end a wait. A call that would block
+ * is a hang if it has no timeout (a deadline is none) or one over {@link #HUNG_SECONDS}. Any other wait or sleep ends
+ * at once.
  */
 final class WaitGuards {
     /** A longer wait counts as endless, as it does for the kernel's hung task detector. */
     private static final long HUNG_SECONDS = 120;
 
-    /**
-     * The hang detector allows each step of a test a limited number of loop iterations. A skipped wait counts as this
-     * many, so that an endless loop of short waits is detected soon.
-     */
+    /** A skipped wait counts as this many loop iterations, so that an endless loop of short waits is detected soon. */
     private static final int WAIT_COST = 100;
 
     // Suffixes that match a method's parameters as the JVM writes them, where I is an int and J is a long.
@@ -51,7 +39,6 @@ final class WaitGuards {
     private static final String OPTIONAL_PERMITS_THEN_TIMEOUT = "\\(I?J.*";
     private static final String TIMEOUT_ANYWHERE = ".*TimeUnit.*";
 
-    /** Semaphores, latches and barriers. */
     private static final List<CallGuard> SYNCHRONIZERS = List.of(
             blocksUnless(
                     Semaphore.class,
@@ -76,7 +63,7 @@ final class WaitGuards {
             blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
             blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()));
 
-    /** The methods that wait for another thread to act. A design has no other thread, so they always block. */
+    /** A design has no other thread to wait for, so these always block. */
     private static final List<CallGuard> ALWAYS_BLOCKING = List.of(
             new CallGuard(TransferQueue.class, "transfer|tryTransfer" + TIMEOUT_ANYWHERE, WaitGuards::hangOrTimeOut),
             new CallGuard(CompletionService.class, "take|poll" + TIMEOUT_FIRST, WaitGuards::hangOrTimeOut),
@@ -91,7 +78,6 @@ final class WaitGuards {
             new CallGuard(
                     TimeUnit.class, "sleep|timedWait|timedJoin", call -> skipSleep(call, (TimeUnit) call.receiver())));
 
-    /** The methods with an optional timeout in milliseconds. */
     private static final List<CallGuard> MILLISECOND_WAITS = List.of(
             new CallGuard(Thread.class, "join", WaitGuards::joinThread),
             new CallGuard(Object.class, "wait", WaitGuards::waitOnMonitor),
@@ -104,11 +90,6 @@ final class WaitGuards {
 
     private WaitGuards() {}
 
-    /**
-     * Creates a guard that makes the real call if the call would not block, and otherwise reports a hang or times out.
-     *
-     * @param ready given the call's receiver and the call, tells whether the call would return without waiting
-     */
     private static <T extends Object> CallGuard blocksUnless(
             Class<T> type, String methods, BiPredicate<T, GuardedCall> ready) {
         return new CallGuard(
@@ -127,7 +108,6 @@ final class WaitGuards {
         return phaser.isTerminated() || phaser.getPhase() != awaitedPhase;
     }
 
-    /** Handles a call that would block: times out at once if it has a short timeout, and else reports a hang. */
     static @Nullable Object hangOrTimeOut(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
             throw HangDetector.abortAsHang();
@@ -142,14 +122,14 @@ final class WaitGuards {
     }
 
     private static @Nullable Object waitOnMonitor(GuardedCall call) throws Throwable {
-        // If this thread does not hold the monitor, the real call does not block. It throws at once.
+        // Without the monitor, the real call does not block, but throws.
         return Thread.holdsLock(call.receiver()) ? waitMillis(call) : call.proceed();
     }
 
     /** Handles a call such as {@code Object.wait}, which waits for ever if its timeout is absent or zero. */
     private static @Nullable Object waitMillis(GuardedCall call) {
         boolean waitsForEver = call.arguments().stream()
-                .skip(1) // the receiver
+                .skip(1)
                 .allMatch(time -> time instanceof Number number && number.longValue() == 0);
         if (waitsForEver) {
             throw HangDetector.abortAsHang();
@@ -157,11 +137,7 @@ final class WaitGuards {
         return skipSleep(call, TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Returns at once from a sleep or a timed wait, whose duration is the call's {@code long} or {@link Duration}
-     * argument. The result is always null. If the guarded method returns a primitive, the null is converted to 0 or
-     * false, which means "timed out".
-     */
+    /** Always returns null, which a primitive result converts to 0 or false: "timed out". */
     private static @Nullable Object skipSleep(GuardedCall call, TimeUnit unit) {
         for (Object argument : call.arguments()) {
             if (argument instanceof Long time) {
@@ -173,7 +149,6 @@ final class WaitGuards {
         return null;
     }
 
-    /** Reports a hang if a skipped wait is too long. Otherwise counts the wait towards the hang detector's limit. */
     private static void accountForWait(long seconds) {
         if (seconds > HUNG_SECONDS) {
             throw HangDetector.abortAsHang();
@@ -181,10 +156,6 @@ final class WaitGuards {
         HangDetector.charge(WAIT_COST);
     }
 
-    /**
-     * Acquires a synchronizer that the user has built on {@link AbstractQueuedSynchronizer}. If that would block,
-     * reports a hang.
-     */
     private static @Nullable Object acquireUsersSynchronizer(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
         int amount = call.intArgumentOrOne();

@@ -9,25 +9,14 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one method of a design (the implementation under test) so that the {@link HangDetector} can abort it. The
- * detector gives each step a budget of work, and the inserted calls use it up:
- *
- * <ul>
- *   <li>Each backward jump and each return counts once, which ends endless loops and runaway recursion.
- *   <li>A new one-dimensional array counts by its length, unless it is small.
- * </ul>
- *
- * <p>Each catch block also gets a call of {@link CallGuards#beforeCatch}, so that the design cannot swallow a fatal
- * error.
+ * Makes a method charge the {@link HangDetector}'s budget for each backward jump, return and large one-dimensional
+ * array. Each catch block calls {@link CallGuards#beforeCatch}.
  */
 final class WorkCountingVisitor extends MethodVisitor {
-    /** The labels before the current instruction. A jump to one of them goes backward. */
     private final Set<Label> visitedLabels = new HashSet<>();
 
-    /** The labels at which catch blocks start. */
     private final Set<Label> catchBlocks = new HashSet<>();
 
-    /** Whether a catch block has just started, and still needs its call of {@code beforeCatch}. */
     private boolean atCatchBlock;
 
     WorkCountingVisitor(MethodVisitor next) {
@@ -39,10 +28,7 @@ final class WorkCountingVisitor extends MethodVisitor {
                 Opcodes.INVOKESTATIC, Type.getInternalName(owner), name, descriptor, /* isInterface= */ false);
     }
 
-    /**
-     * Notes where a catch block starts. A handler without a type is left alone: it is a finally block or releases a
-     * monitor, and must always run.
-     */
+    /** A handler without a type is a finally block or releases a monitor, and must always run. */
     @Override
     public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
         if (type != null) {
@@ -59,15 +45,14 @@ final class WorkCountingVisitor extends MethodVisitor {
     }
 
     /**
-     * Inserts the call of {@code beforeCatch}. ASM visits a catch block's label, then its stack map frame, and then its
-     * code. So the call must be inserted here, and not in {@link #visitLabel}.
+     * ASM visits a catch block's label, then its frame, then its code, so {@code beforeCatch} cannot go in
+     * {@link #visitLabel}.
      */
     @Override
     public void visitFrame(int type, int localCount, Object[] locals, int stackCount, Object[] stack) {
         super.visitFrame(type, localCount, locals, stackCount, stack);
         if (atCatchBlock) {
             atCatchBlock = false;
-            // Pass a copy of the caught exception's reference, which is on top of the stack.
             super.visitInsn(Opcodes.DUP);
             emitStaticCall(CallGuards.class, "beforeCatch", "(Ljava/lang/Throwable;)V");
         }

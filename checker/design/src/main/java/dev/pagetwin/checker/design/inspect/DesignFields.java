@@ -17,11 +17,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The fields of a design's class, by who answers for them.
- *
- * @param state the fields that can change, apart from the {@link Scratch} ones
- * @param ownLeakCheck those of them for which the design's {@code leakedTags} answers
- * @param readByLeakCheck those of them that it reads
+ * A design's fields. {@code state} has those that can change, except {@link Scratch} ones. Of these, its
+ * {@code leakedTags} answers for {@code ownLeakCheck}, and reads {@code readByLeakCheck}.
  */
 record DesignFields(List<Field> state, List<Field> ownLeakCheck, List<Field> readByLeakCheck) {
     private static final Set<Class<?>> SERVICES =

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Saves and loads one instance of a design, for an exhaustive search. A user's {@code save} could leave out a field,
- * and so hide a bug. It is called only for a state that {@link FieldCopier} cannot copy, and each load is verified.
+ * Saves and loads a design for an exhaustive search. A user's {@code save} could omit a field and hide a bug, so it is
+ * called only for a state that {@link FieldCopier} cannot copy, and each load is verified.
  */
 final class DesignSnapshots {
     private static final long COPIED = 0;

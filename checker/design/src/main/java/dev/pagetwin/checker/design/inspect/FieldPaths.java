@@ -19,27 +19,18 @@ import java.util.function.BiPredicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Gives a name to each object that a design (a user's class under test) can reach through its fields. Messages print
- * these names, which are called paths and look like Java expressions. For example, {@code saved[3].tags} is the field
- * {@code tags} of the element or map value at 3, and {@code taken{3}} is the member 3 of a set.
+ * Names the objects that a design's fields lead to. For example, {@code saved[3].tags} is the field {@code tags} of the
+ * element or map value at 3, and {@code taken{3}} is the member 3 of a set.
  */
 final class FieldPaths {
     /** Puts {@code saved[9]} before {@code saved[10]}. */
     static final Comparator<String> ORDER =
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
-    /**
-     * A path of more characters than this is not extended. Deeper objects, such as the nodes of a long list, get a
-     * number instead, as in {@code head...#57}.
-     */
+    /** In characters. Deeper objects, such as the nodes of a long list, get a number, as in {@code head...#57}. */
     private static final int MAX_PATH = 100;
 
-    /**
-     * The way from a design's field to an object.
-     *
-     * @param text the path as a message prints it
-     * @param isSetMember whether the object is a member of a set, so that the text already shows the object's value
-     */
+    /** The text of a set member's path already shows its value. */
     record Path(String text, boolean isSetMember) {
         static Path ofField(String name) {
             return new Path(name, /* isSetMember= */ false);
@@ -49,7 +40,6 @@ final class FieldPaths {
             return new Path(text + "." + name, /* isSetMember= */ false);
         }
 
-        /** The path of a list's element at an index, or of a map's value at a key. */
         Path element(Object indexOrKey) {
             return new Path(text + "[" + indexOrKey + "]", /* isSetMember= */ false);
         }
@@ -58,7 +48,6 @@ final class FieldPaths {
             return new Path(text + "{" + member + "}", /* isSetMember= */ true);
         }
 
-        /** The path of an entry of the map or set at this path. The entry of a set has only a key. */
         Path entry(TableEntry entry) {
             String key = ObjectText.of(entry.key());
             return entry.value() == null ? setMember(key) : element(key);
@@ -69,7 +58,6 @@ final class FieldPaths {
 
     private final Object design;
 
-    /** The objects that the walk has found, but not yet visited. */
     private final Deque<ObjectAtPath> queue = new ArrayDeque<>();
 
     private FieldPaths(Object design) {
@@ -77,10 +65,7 @@ final class FieldPaths {
     }
 
     /**
-     * Visits the objects that a field of the design leads to, breadth first. An object with several paths is visited
-     * once for each, but its parts are visited only once.
-     *
-     * @param visitor returns whether to visit the object's parts too
+     * Breadth first. Visits an object once per path, but its parts only once, and only if {@code visitor} returns true.
      */
     static void walk(Object design, Field field, BiPredicate<Path, Object> visitor) {
         new FieldPaths(design).walkFrom(field, visitor);
@@ -105,7 +90,6 @@ final class FieldPaths {
             enqueueFields(path, object, ReflectedClasses.fields(object.getClass()));
         } else if (isTable(object)) {
             for (TableEntry entry : TableEntry.entriesOf(object)) {
-                // The entry of a set has only a key.
                 enqueue(path.entry(entry), entry.value() == null ? entry.key() : entry.value());
             }
             // The user's subclass of a map or set may have fields of its own.
@@ -123,7 +107,6 @@ final class FieldPaths {
         }
     }
 
-    /** Enqueues the elements of a list or an array, or the value in a wrapper such as an {@code AtomicReference}. */
     private void enqueueContents(Path path, Object container) {
         AtomicInteger nextIndex = new AtomicInteger();
         DirectReferences.forEach(container, (label, child) -> {
@@ -138,7 +121,6 @@ final class FieldPaths {
         }
     }
 
-    /** Whether the object is a map or set of the JDK or of a library. Its parts are its entries, not its fields. */
     static boolean isTable(Object object) {
         return !ObjectText.isDescribedByFields(object)
                 && (object instanceof Map || object instanceof Set || EclipseTable.forClass(object.getClass()) != null);

@@ -14,29 +14,23 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A snapshot of all values that a design's fields lead to. Each value is stored under its path, such as
- * {@code saved[3].tags}. The report of a failure takes a snapshot before and after each call of the design, and shows
- * the differences.
- */
+/** All values that a design's fields lead to, by path, so that a report can show what each call changed. */
 public final class FieldSnapshot {
-    /** Up to this many changed elements of an array are shown one by one. More are shown as a single range. */
+    /** More changed elements of an array are shown as a single range. */
     private static final int MAX_SINGLE_ELEMENTS = 4;
 
-    /** The values by path. An array of primitives is stored as a copy, and any other value as a String. */
+    /** An array of primitives is stored as a copy, and any other value as a String. */
     private final Map<String, Object> values = new HashMap<>();
 
     private FieldSnapshot() {}
 
-    /** Copies the current values. */
     public static FieldSnapshot take(Object design) {
         FieldSnapshot snapshot = new FieldSnapshot();
         for (Field field : ReflectedClasses.fields(design.getClass())) {
             try {
                 FieldPaths.walk(design, field, snapshot::add);
             } catch (RuntimeException | AssertionError e) {
-                // Iterating a library's collection may call the design's code, which may throw. That must not end the
-                // run.
+                // Iterating a library's collection may call the design's code. If that throws, the run must go on.
                 snapshot.values.put(
                         field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
             }
@@ -44,21 +38,19 @@ public final class FieldSnapshot {
         return snapshot;
     }
 
-    /** Records one object. Returns whether the walk must go on into its parts. */
+    /** Returns whether the walk must go on into its parts. */
     private boolean add(FieldPaths.Path fieldPath, Object object) {
         String path = fieldPath.text();
         if (fieldPath.isSetMember()) {
-            // The path already shows the member's value, as in "taken{3}".
             values.put(path, "present");
         } else if (ObjectText.isPrimitiveArray(object)) {
             int length = Array.getLength(object);
-            // An array always has a component type. The default only satisfies the nullness checker.
+            // The default only satisfies the nullness checker.
             Class<?> element = Objects.requireNonNullElse(object.getClass().getComponentType(), byte.class);
             Object copy = Array.newInstance(element, length);
             System.arraycopy(object, 0, copy, 0, length);
             values.put(path, copy);
         } else if (ObjectText.isPrintedWhole(object)) {
-            // A simple value, such as a number or a string.
             values.put(path, ObjectText.of(object));
         } else {
             values.put(path, ObjectText.typeName(object));
@@ -67,7 +59,6 @@ public final class FieldSnapshot {
         return false;
     }
 
-    /** The values that differ from an earlier snapshot, such as {@code users[4]: 1 -> 0}. */
     public List<FieldChange> changesSince(FieldSnapshot earlier) {
         return changesSince(earlier, _ -> null);
     }

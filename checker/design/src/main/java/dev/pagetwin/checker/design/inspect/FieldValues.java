@@ -30,9 +30,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Counts the values that each field of a design takes, to tell which one multiplies the states. Thread-safe. */
+/** Counts the values of each field of a design, to tell which one multiplies the states. Thread-safe. */
 public final class FieldValues {
-    /** A field that never repeats a value in this many equal rounds is taken to have no end. A byte repeats one. */
+    /** A field that repeats no value in this many equal rounds is taken to have no end. A byte repeats one. */
     private static final int ROUNDS = 1_100;
 
     private static final int MAX_COUNTED = 100_000;
@@ -52,7 +52,6 @@ public final class FieldValues {
         });
     }
 
-    /** The name of the field with the most values, or null if none has changed. */
     @Nullable
     String mostVaried() {
         return hashes.keySet().stream()
@@ -67,8 +66,8 @@ public final class FieldValues {
     }
 
     /**
-     * Swaps one page out, reads it back and frees it, again and again. Returns the name of a field that has a new value
-     * each time, or null. A design that fails has none, since a search stops at the failure.
+     * Swaps a page out and in and frees it, again and again. Names a field that has a new value each time, or returns
+     * null. A design that fails has none, since a search stops at the failure.
      */
     public static @Nullable String findEndless(Design design) {
         Bounds bounds = DesignPresets.withProfileOfDesign(Presets.get("swap+zap"), design)

@@ -8,9 +8,9 @@ import java.lang.reflect.Field;
 import java.util.List;
 import java.util.function.Function;
 
-/** Ends the run if a method changes a field while the checker calls it. The change could hide a bug from the run. */
+/** Ends the run if a method changes a field while the checker calls it, which could hide a bug. */
 final class FieldWatch implements QueryWatch {
-    /** A large machine has many queries in a step, and large fields. There this many objects are hashed for each. */
+    /** A large machine has many queries in a step, and large fields, so it hashes only this many objects for each. */
     private static final int OBJECTS_PER_QUERY = 8;
 
     private final Object design;

@@ -14,34 +14,22 @@ import dev.pagetwin.impl.path.shared.Paths;
 import java.util.function.Consumer;
 
 /**
- * Makes the model's kernel call the hooks of a design. A design can implement three groups of hooks:
- *
- * <ul>
- *   <li>{@link PageTableHooks}, which read and write PTEs, as the contpte patch does;
- *   <li>{@link TagStorageHooks}, which manage the RAM that the hardware reserves for tags;
- *   <li>the hooks that save tags across swap. The kernel's constructor takes these, so this class ignores them.
- * </ul>
- *
- * <p>A booting kernel creates its components from a table of factories, called {@link Paths}. This class starts from
- * the default table. For each of the first two groups, it substitutes a component that calls the design.
+ * Builds the {@link Paths} whose components call a design's {@link PageTableHooks} and {@link TagStorageHooks}. The
+ * hooks that save tags across swap go to the kernel's constructor instead.
  */
 public final class HookWiring {
     private HookWiring() {}
 
     /**
-     * Returns the table of factories for a kernel that runs this design.
-     *
-     * @param services is called while the kernel boots, with the design's {@link PageTableEnv} and
-     *     {@link TagStorageEnv}, if it gets them. The design calls the kernel through these interfaces
+     * At boot, {@code services} is called with the design's {@link PageTableEnv} and {@link TagStorageEnv}, if it gets
+     * them.
      */
     public static Paths paths(DesignHooks design, Consumer<Object> services) {
         return paths(design, design.getClass(), services);
     }
 
     /**
-     * Like the other overload, but {@code design} may be a proxy, such as one that records the calls.
-     *
-     * @param designClass the class of the real design, which shows whether the design overrides an optional hook
+     * {@code design} may be a proxy, so {@code designClass} shows whether the real design overrides an optional hook.
      */
     public static Paths paths(DesignHooks design, Class<?> designClass, Consumer<Object> services) {
         Paths paths = Paths.REFERENCE;
@@ -73,10 +61,7 @@ public final class HookWiring {
         return paths;
     }
 
-    /**
-     * Accessors that simply read and write a PTE. On a machine without contpte, the kernel calls these instead of the
-     * design's page table hooks.
-     */
+    /** On a machine without contpte, the kernel calls these instead of the design's page table hooks. */
     @SuppressWarnings("nullness:initialization.field.uninitialized") // attach sets env before any other call
     private static final class PlainPtes implements PageTableHooks {
         private PageTableEnv env;

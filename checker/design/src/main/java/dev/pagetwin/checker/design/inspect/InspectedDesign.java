@@ -32,10 +32,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     private final Kernel kernel;
     private final DesignHooks design;
 
-    /** The kernel's objects to which the design may refer. They are not copied with the design. */
+    /** The kernel's objects to which the design may refer. They are not copied with it. */
     private final List<Object> services;
 
-    /** pagetwin's own hooks for saving tags, if the design has none. */
     private final @Nullable DesignHooks builtInStore;
 
     private final DesignLocks locks;
@@ -46,7 +45,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     /** Null unless a leftover counts as a leak, in the search for a run that shows one. */
     private final @Nullable FieldSnapshot atBoot;
 
-    /** Null until the first snapshot. A random test takes none, and so works for a design that cannot be copied. */
+    /** Lazy: a random test takes no snapshot, and so works for a design that cannot be copied. */
     private @MonotonicNonNull DesignSnapshots snapshots;
 
     InspectedDesign(

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What is known of a design's class, and what the runs have found in its instances. All threads share it. */
 public final class Inspector {
-    /** The calls for memory that the garbage collector does not free. It stays when no field leads to it. */
+    /** The calls for memory that the garbage collector does not free. */
     private static final String NATIVE_ALLOCATIONS =
             "(ofConfined|ofShared|global)\\(\\).*/Arena;|allocateMemory\\(J\\)J";
 
@@ -49,8 +49,6 @@ public final class Inspector {
     private final Set<String> faults = new ConcurrentSkipListSet<>();
 
     /**
-     * Analyses the class of an instance that no kernel uses.
-     *
      * @param loadedClasses a live view of the loaded classes of the design and of its libraries
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
@@ -84,12 +82,6 @@ public final class Inspector {
         faults.addAll(sometimes.neverCalledInPartsOf(sample, mayBeCreated));
     }
 
-    /**
-     * Takes over the saving and checking of a design in a kernel that has just booted.
-     *
-     * @param services the kernel's objects to which the design may refer
-     * @param failsOnLeftovers whether the {@link #fieldsWithLeftovers} count as leaks
-     */
     public void attach(
             Kernel kernel, Bounds bounds, DesignHooks design, List<Object> services, boolean failsOnLeftovers) {
         QueryWatch watch = fields.state().isEmpty()
@@ -136,7 +128,7 @@ public final class Inspector {
         return notes;
     }
 
-    /** The fields that have broken the {@link LeakRule}. A cluster's driver adds those that its workers have found. */
+    /** The fields that have broken the {@link LeakRule}. A cluster's driver adds those of its workers. */
     public Set<String> fieldsWithLeftovers() {
         return fieldsWithLeftovers;
     }
@@ -170,7 +162,6 @@ public final class Inspector {
         return untested;
     }
 
-    /** The two ways to answer for the {@link #fieldsWithLeftovers}. */
     public List<String> linesToAdd() {
         return """
                 If those steps should have freed or undone that, it is a leak: fix the hook that misses it.

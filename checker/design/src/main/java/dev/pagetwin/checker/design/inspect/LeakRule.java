@@ -26,7 +26,6 @@ final class LeakRule {
                 .toArray();
     }
 
-    /** The fields that differ from boot, or that cannot be read. */
     List<Field> leftovers() {
         List<Field> leftovers = new ArrayList<>();
         for (int i = 0; i < atBoot.length; i++) {
@@ -42,7 +41,6 @@ final class LeakRule {
         return atBoot[fields.state().indexOf(field)] == 0;
     }
 
-    /** How a leftover differs, such as {@code charged: 0 -> 1}. */
     String describe(Field leftover, FieldSnapshot boot) {
         String name = leftover.getName();
         Class<?> unreadable = contents(design, leftover).unreadable();

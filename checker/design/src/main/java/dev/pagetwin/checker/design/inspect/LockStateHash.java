@@ -9,22 +9,14 @@ import java.util.List;
 import java.util.concurrent.locks.Lock;
 
 /**
- * Hashes the state of everything that a design could use as a lock: monitors, the JDK's locks, and the values in its
- * fields, which may hold a lock bit.
- *
- * <p>The kernel simulates a lost race by showing a hook stale page flags until the hook takes a lock (see
- * {@code StaleTagFlags}). A change of this hash tells it that the hook may have taken a lock of the design's own.
+ * Hashes all that a design could use as a lock: monitors, JDK locks, and field values, which may hold a lock bit. The
+ * kernel shows a hook stale page flags ({@code StaleTagFlags}) until this hash changes.
  */
 final class LockStateHash {
     private static final int PRIME = 1_000_003;
 
     private LockStateHash() {}
 
-    /**
-     * A hash of the design's fields, and of the locks that this thread holds on them.
-     *
-     * @param classes the user's classes, whose constants can be locks too
-     */
     static long hash(Object design, List<Class<?>> classes) {
         List<Object> objects = new ArrayList<>(classes);
         objects.add(design);
@@ -41,10 +33,7 @@ final class LockStateHash {
         return hash;
     }
 
-    /**
-     * A hash of one object's own state. The JDK's locks have no common method that tells their state, but each prints
-     * it.
-     */
+    /** The JDK's locks have no common method that tells their state, but each prints it. */
     private static long valueOf(Object object) {
         boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
         return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);

@@ -22,21 +22,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
-/**
- * Describes an object of a design in a few words, for messages. The text contains no identity hash codes, and the
- * design's own {@code toString} methods are never called.
- */
+/** Describes a design's object in a few words, without identity hash codes or the design's own {@code toString}. */
 public final class ObjectText {
-    /** How many levels of nested objects are shown. */
     private static final int DEPTH = 2;
 
-    /** How many fields or list elements of an object are shown. */
     private static final int PARTS_SHOWN = 4;
 
     /** The text of a single value, such as a string, is cut off after this many characters. */
     private static final int MAX_LENGTH = 60;
 
-    /** The two hex digits of each byte value, from "00" to "ff". */
     private static final List<String> HEX_BYTES = IntStream.range(0, 256)
             .mapToObj(i -> HexFormat.of().toHexDigits((byte) i))
             .toList();
@@ -104,7 +98,6 @@ public final class ObjectText {
         return object.getClass().isArray() && !(object instanceof Object[]);
     }
 
-    /** Whether the object is a simple value, such as a number or a string, and is not printed by its parts. */
     static boolean isPrintedWhole(Object object) {
         boolean printsValue = object instanceof Number
                 || object instanceof CharSequence
@@ -117,12 +110,9 @@ public final class ObjectText {
     }
 
     /**
-     * Whether the object is described by its fields, and not by its elements. That holds for an ordinary object with
-     * fields. It also holds for a collection that the user wrote from scratch, since its iterator may be wrong. It does
-     * not hold for a collection of the JDK or of a library, or for the user's subclass of one.
+     * True for an ordinary object, and for a collection that the user wrote from scratch, whose iterator may be wrong.
      */
     static boolean isDescribedByFields(Object object) {
-        // Find the nearest superclass that is not part of the design's code.
         Class<?> base = object.getClass();
         while (base != null && ClassOrigin.isInDesign(base)) {
             base = base.getSuperclass();

@@ -26,16 +26,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Finds and calls the properties that a design declares. A property is a boolean method with the annotation
- * {@link Always} (it must hold after every step) or {@link Sometimes} (it must hold after some step). An instance of
- * this class handles one of the two annotations. The method {@code poolIsFull} gives the property {@code PoolIsFull}.
- * A method may take the state of the specification, a {@link Machine}, as its argument.
+ * Finds and calls a design's {@link Always} or {@link Sometimes} methods. {@code poolIsFull} gives the property
+ * {@code PoolIsFull}.
  */
 final class PropertyMethods {
     /** The names that a counterexample file can record. */
     private static final Pattern VALID_NAME = Pattern.compile("[A-Z][A-Za-z0-9]{0,59}");
 
-    /** The methods, by the name of their property. */
     private final Map<String, Method> methods = new TreeMap<>();
 
     private final Class<? extends Annotation> annotation;
@@ -52,8 +49,7 @@ final class PropertyMethods {
                 throw new BadInput(errorPrefix
                         + "another signature, expected a boolean method without arguments or with a Machine");
             }
-            // The list has the methods of subclasses first. So an earlier method of the same name may simply override
-            // this method, which is fine.
+            // Subclasses come first in the list, so an earlier method of the same name may simply override this one.
             Method earlier = methods.putIfAbsent(name, method);
             boolean clashes = earlier != null && !overrides(earlier, method);
             if (!VALID_NAME.matcher(name).matches() || isBuiltIn(name) || clashes) {
@@ -64,7 +60,6 @@ final class PropertyMethods {
         }
     }
 
-    /** The annotated methods of a class and its supertypes, including private methods. */
     private static List<Method> findAnnotated(Class<?> design, Class<? extends Annotation> annotation) {
         // getMethods adds the default methods of interfaces.
         List<Method> candidates = new ArrayList<>(List.of(design.getMethods()));
@@ -83,13 +78,11 @@ final class PropertyMethods {
         return method.getReturnType() == boolean.class && hasValidParameters;
     }
 
-    /** Whether a property of a subclass overrides a superclass's property of the same name. */
     private static boolean overrides(Method inSubclass, Method inSuperclass) {
         return inSubclass.getParameterCount() == inSuperclass.getParameterCount()
                 && !Modifier.isPrivate(inSuperclass.getModifiers());
     }
 
-    /** Whether one of the specification's own properties has this name. */
     private static boolean isBuiltIn(String name) {
         return Invariants.ALL.stream().anyMatch(invariant -> invariant.name().equals(name))
                 || Monitors.DECLARED.stream().anyMatch(monitor -> monitor.name().equals(name));
@@ -99,7 +92,6 @@ final class PropertyMethods {
         return List.copyOf(methods.keySet());
     }
 
-    /** Whether each property holds, in the order of {@link #names}. Throws whatever a method throws. */
     Map<String, Boolean> evaluate(Object design, Machine machine, QueryWatch watch) {
         if (methods.isEmpty()) {
             return Map.of();

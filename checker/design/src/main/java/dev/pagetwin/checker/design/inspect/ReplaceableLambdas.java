@@ -14,24 +14,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds static fields in which a JUnit test could replace a lambda, such as {@code static IntSupplier limit = () -> 4}.
- * {@link TestStaticsCheck} refuses such a field of the user's own classes, since it could not tell whether the test has
- * changed it: it compares hashes, and different lambdas of one class can have the same {@link PortableHash}.
+ * Finds static fields in which a JUnit test could replace a lambda. {@link TestStaticsCheck} refuses them, since
+ * different lambdas of one class can have the same {@link PortableHash}.
  */
 final class ReplaceableLambdas {
     private ReplaceableLambdas() {}
 
-    /** Whether a test could replace a lambda in this static field, or in an object that the field leads to. */
     static boolean existIn(Field field) {
         // The class of a lambda is a hidden class.
         return replaceableValues(field).stream()
                 .anyMatch(value -> value != null && value.getClass().isHidden());
     }
 
-    /**
-     * The values that a static field leads to, and that a test could replace: the field's own value unless the field is
-     * final, the contents of mutable containers, and the values of non-final fields in the user's objects.
-     */
     private static List<@Nullable Object> replaceableValues(Field field) {
         List<@Nullable Object> replaceable = new ArrayList<>();
         if (!isFinal(field)) {

@@ -20,27 +20,18 @@ import java.util.WeakHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the static fields that a design (the implementation under test) may read. A JUnit test could try to configure
- * the design by setting such a field. That would have no effect, since pagetwin reloads the design's classes in a class
- * loader of its own. So {@link TestStaticsCheck} checks that the test has set none of these fields.
+ * Finds the static fields that a design may read, for {@code TestStaticsCheck}. A test sets them in vain, since the
+ * design is reloaded in its own class loader.
  */
 final class SettableStatics {
-    /**
-     * A static field that the design may read.
-     *
-     * @param isCache whether the field is a map that the design reads only through {@code computeIfAbsent}
-     */
+    /** @param isCache whether the field is a map that the design reads only through {@code computeIfAbsent} */
     record ReadField(Field field, boolean isCache) {}
 
     private SettableStatics() {}
 
     /**
-     * Returns the static fields that the design may read.
-     *
-     * @param bytecodeSearch the result of searching the design's own bytecode for reads of static fields
-     * @param freshLoader a new class loader for the design, in which nothing has run. The returned fields belong to its
-     *     classes
-     * @param loadedByDesign the classes that were loaded when pagetwin ran the design earlier, in another class loader
+     * {@code freshLoader} has run nothing, and owns the returned fields. {@code loadedByDesign} comes from another
+     * loader, in which the design has run.
      */
     static List<ReadField> find(
             StaticReads bytecodeSearch, ClassLoader freshLoader, Collection<Class<?>> loadedByDesign) {
@@ -53,7 +44,7 @@ final class SettableStatics {
                 }
             }
         }
-        // The bytecode of some classes, such as libraries, was not searched. Assume that they read all their fields.
+        // Assume that a class whose bytecode was not searched, such as a library's, reads all its fields.
         for (String className : unsearchedClasses(bytecodeSearch, loadedByDesign)) {
             for (Field field : staticFieldsOf(className, freshLoader)) {
                 if (couldBeSetByTest(field)) {
@@ -66,7 +57,6 @@ final class SettableStatics {
         return fields;
     }
 
-    /** Loads a class with the given loader, and returns its static fields, including the inherited ones. */
     private static List<Field> staticFieldsOf(String className, ClassLoader freshLoader) {
         try {
             return collectStaticFields(Class.forName(className, /* initialize= */ false, freshLoader), freshLoader);
@@ -74,21 +64,17 @@ final class SettableStatics {
             // The design meets the same error if it ever uses the class, so it never reads these fields.
             return List.of();
         } finally {
-            // The hang detector gives code a budget of work. Renew it, since a static initialiser may have used it up.
+            // A static initialiser may have used the budget up.
             HangDetector.resetBudget();
         }
     }
 
-    /**
-     * Initialises a class, and returns the static fields of the class and of its supertypes. Only classes of the user
-     * and of the user's libraries count, since the classes of the JDK and of pagetwin are not reloaded.
-     */
+    /** Initialises the class. Omits the classes of the JDK and of pagetwin, since they are not reloaded. */
     private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader freshLoader)
             throws ClassNotFoundException {
         if (type == null || !(ReflectedClasses.isUserClass(type) || ReflectedClasses.isLibrary(type))) {
             return List.of();
         }
-        // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
         HangDetector.resetBudget();
         List<Field> fields = new ArrayList<>(
                 ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, freshLoader)));
@@ -100,27 +86,20 @@ final class SettableStatics {
     }
 
     /**
-     * The classes that the design uses, but whose code was not searched for reads of static fields: libraries, and
-     * classes that it loads by name.
-     *
-     * <p>The design is often a nested class of the test class. The JVM then loads the enclosing class too, but none of
-     * its code runs as part of the design. So enclosing classes are left out.
+     * Libraries, and classes loaded by name. Enclosing classes are left out: a design is often nested in its test
+     * class, which the JVM then loads, but which does not run as part of the design.
      */
     private static Set<String> unsearchedClasses(StaticReads bytecodeSearch, Collection<Class<?>> loadedByDesign) {
         Set<String> names = new TreeSet<>(bytecodeSearch.calledClasses());
         loadedByDesign.forEach(type -> names.add(type.getName()));
         for (String searched : bytecodeSearch.ownClasses()) {
             names.remove(searched);
-            // Also remove the enclosing classes. A nested class is named Outer$Nested.
             names.removeIf(name -> searched.startsWith(name + "$"));
         }
         return names;
     }
 
-    /**
-     * Whether a test could configure a class through this field. That is assumed for all fields except constants, final
-     * weak maps (these are caches), and fields with a $ in their name (tools add these).
-     */
+    /** True except for constants, final weak maps (caches), and fields with a $ in their name (added by tools). */
     private static boolean couldBeSetByTest(Field field) {
         boolean isWeakMap = ReflectedClasses.read(field, field.getDeclaringClass()) instanceof WeakHashMap;
         boolean isAddedByTool = field.getName().contains("$");
@@ -131,20 +110,13 @@ final class SettableStatics {
         return !isConstantOrCache;
     }
 
-    /**
-     * Whether every object that is reachable from the field is immutable. Such a value may differ between two class
-     * loaders, as a random salt does, but no test can have changed it.
-     */
+    /** An immutable value may differ between class loaders, as a random salt does, but no test can have changed it. */
     private static boolean holdsOnlyConstants(Field field) {
         List<Object> parts = new ArrayList<>();
         ObjectGraph.walk(field.getDeclaringClass(), field, part -> parts.add(part));
         return parts.stream().allMatch(part -> isImmutable(part.getClass()));
     }
 
-    /**
-     * Whether the class is {@code String}, a boxed primitive, or a class outside the JDK that is no container and whose
-     * fields are all final.
-     */
     private static boolean isImmutable(Class<?> type) {
         if (ReflectedClasses.isJdk(type)) {
             return type == String.class || Util.isWrapperClass(type);

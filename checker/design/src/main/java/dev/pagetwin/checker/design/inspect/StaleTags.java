@@ -60,7 +60,7 @@ final class StaleTags {
         return !design.savesAtUnmap();
     }
 
-    /** Names the leaked entries, such as {@code saved[3], saved[7]}. Returns null if they may be no leak. */
+    /** Names the leaked entries, such as {@code saved[3], saved[7]}. Null if they may be no leak. */
     @Nullable
     String findIn(Field leftover) {
         entries.clear();

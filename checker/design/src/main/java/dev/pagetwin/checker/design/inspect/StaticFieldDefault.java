@@ -6,24 +6,15 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a static field of a design (the implementation under test) holds if no JUnit test has set it.
- *
- * <p>pagetwin reloads the design's classes in order to instrument them, which loses any value that a test has put in a
- * static field. {@link TestStaticsCheck} detects such a value by comparing the test's field with this default.
- *
- * <p>The default comes from two other class loaders. In the first nothing has run, and in the second pagetwin has run
- * the design. Objects of classes from different loaders are never {@code equals}, so values are compared by a
- * {@link PortableHash} of their contents.
+ * What a design's static field holds if no JUnit test has set it. Objects of classes from different loaders are never
+ * {@code equals}, so values are compared by {@link PortableHash}.
  */
 interface StaticFieldDefault {
-    /** Whether the value counts as the default. If not, the test must have set the field. */
     boolean matches(@Nullable Object value);
 
     /**
-     * Derives the default of a field from two of its values. These differ if the design fills the field itself.
+     * {@code initial} and {@code afterUse} differ if the design fills the field itself.
      *
-     * @param initial the value that the class's initialiser gives the field
-     * @param afterUse the value after the design has run
      * @param isUsedAsCache whether the design has used the field, and only through {@code computeIfAbsent}
      */
     static StaticFieldDefault of(@Nullable Object initial, @Nullable Object afterUse, boolean isUsedAsCache) {
@@ -33,7 +24,6 @@ interface StaticFieldDefault {
         return new EitherValue(PortableHash.of(initial), PortableHash.of(afterUse));
     }
 
-    /** The default of an ordinary field: its initial value, or its value after the design has run. */
     record EitherValue(long initialHash, long hashAfterUse) implements StaticFieldDefault {
         @Override
         public boolean matches(@Nullable Object value) {
@@ -43,14 +33,8 @@ interface StaticFieldDefault {
     }
 
     /**
-     * The default of a cache. A test fills the cache simply by running the design, and may thus add other keys than
-     * pagetwin's run of the design did. So only the keys that both caches have are compared.
-     *
-     * <p>A key that only the test's cache has is safe to ignore. If the reloaded design never looks that key up, its
-     * value does not matter. If the design looks it up later, the cache gains an entry. A separate check,
-     * {@link StaticStateCheck}, then refuses the design: once that check has seen a static field, it must not change.
-     *
-     * @param knownEntries the {@link #entryHashes} of the cache after pagetwin has run the design
+     * A test may add other keys to a cache than pagetwin's run did, so only common keys are compared. That is safe: if
+     * the reloaded design later adds such a key, {@link StaticStateCheck} refuses it.
      */
     record Cache(Map<Long, Long> knownEntries) implements StaticFieldDefault {
         @Override
@@ -67,7 +51,6 @@ interface StaticFieldDefault {
             return true;
         }
 
-        /** The hash of each value of a map, by the hash of its key. */
         private static Map<Long, Long> entryHashes(Object map) {
             Map<Long, Long> hashes = new HashMap<>();
             for (TableEntry entry : TableEntry.entriesOf(map)) {

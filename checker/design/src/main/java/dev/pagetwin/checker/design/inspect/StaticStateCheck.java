@@ -15,13 +15,12 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.StampedLock;
 
 /**
- * Refuses a design whose static fields change. Each run has its own instance of the design, but all runs share the
- * static fields, so one run would affect another. A search could not save and restore those fields either. Thread-safe.
+ * Refuses a design whose static fields change: one run would affect another, and a search could not save and restore
+ * them. Thread-safe.
  */
 final class StaticStateCheck {
     private final Collection<Class<?>> loadedClasses;
 
-    /** The classes whose static fields are in {@link #initialHashes}. */
     private final Set<Class<?>> watchedClasses = new HashSet<>();
 
     /** The hash of each static field's contents when its class was first seen. */
@@ -49,9 +48,8 @@ final class StaticStateCheck {
     }
 
     /**
-     * Refuses a static semaphore, read-write lock or stamped lock. The threads of a search would share such a lock, and
-     * pagetwin cannot ask it which thread holds it. So a harmless wait for another thread would look like a deadlock of
-     * the design.
+     * Refuses a static semaphore, read-write lock or stamped lock. Nobody can ask which thread holds it, so a harmless
+     * wait for another thread of the search would look like a deadlock.
      */
     private static void refuseSharedLocks(Field field) {
         ObjectGraph.walk(field.getDeclaringClass(), field, object -> {

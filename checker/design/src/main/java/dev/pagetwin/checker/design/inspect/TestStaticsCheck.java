@@ -12,21 +12,13 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Detects that a JUnit test has set a static field of its design, and refuses the design then. A design is the
- * implementation under test. pagetwin loads the design's classes a second time in order to instrument them, and in the
- * reloaded class the field has its default value again. The test would thus silently check the wrong configuration.
- * Thread-safe.
- *
- * <p>To tell whether the test has set a field, this class compares the field that the test sees with a
- * {@link StaticFieldDefault}. It learns that default from the same field in two other class loaders: in one nothing has
- * run, and in the other the design has run. The second is needed because a design may fill a field itself, as with a
- * table that is built on first use.
+ * Refuses a design if a JUnit test has set one of its static fields. pagetwin reloads the class, so the test would
+ * silently check the default configuration. The default comes from a fresh loader and from one in which the design has
+ * run, since it may fill a field itself. Thread-safe.
  */
 public final class TestStaticsCheck {
-    /** Checks nothing. For a design that does not come from a JUnit test. */
     public static final TestStaticsCheck NONE = new TestStaticsCheck(Map.of());
 
-    /** The fields that the test sees, each with its default. */
     private final Map<Field, StaticFieldDefault> defaults;
 
     private TestStaticsCheck(Map<Field, StaticFieldDefault> defaults) {
@@ -34,12 +26,8 @@ public final class TestStaticsCheck {
     }
 
     /**
-     * Learns the defaults of the fields that a design may read.
+     * {@code freshLoader} has run nothing. {@code usedClasses} come from a third loader, in which the design has run.
      *
-     * @param code the result of searching the design's bytecode for reads of static fields
-     * @param testLoader the loader of the classes that the test sees
-     * @param freshLoader a new class loader for the design, in which nothing has run
-     * @param usedClasses the classes that the design has loaded when pagetwin ran it, in a third class loader
      * @throws BadInput if a field holds a lambda that a test could replace unnoticed
      */
     public static TestStaticsCheck learnDefaults(
@@ -58,11 +46,7 @@ public final class TestStaticsCheck {
         return new TestStaticsCheck(defaults);
     }
 
-    /**
-     * Compares the test's fields with their defaults.
-     *
-     * @throws BadInput if the test has set a field
-     */
+    /** @throws BadInput if the test has set a field */
     public void requireUnset() {
         defaults.forEach((field, defaultValue) -> {
             if (!defaultValue.matches(read(field))) {
@@ -71,7 +55,6 @@ public final class TestStaticsCheck {
         });
     }
 
-    /** Returns the same field in one of the classes, or null if its class is not among them. */
     private static @Nullable Field sameFieldAmong(Collection<Class<?>> classes, Field field) {
         for (Class<?> type : classes) {
             if (type.getName().equals(field.getDeclaringClass().getName())) {
@@ -81,7 +64,6 @@ public final class TestStaticsCheck {
         return null;
     }
 
-    /** Returns the same field in another class loader. */
     private static Field sameFieldIn(@Nullable ClassLoader loader, Field field) {
         try {
             Field copy = Class.forName(field.getDeclaringClass().getName(), /* initialize= */ true, loader)

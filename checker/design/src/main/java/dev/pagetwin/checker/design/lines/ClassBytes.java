@@ -6,15 +6,13 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URL;
 
-/** Reads a user's class file. The size is limited, since a small jar can unpack to more than the heap holds. */
+/** Reads a user's class file up to a limit, since a small jar can unpack to more than the heap holds. */
 public final class ClassBytes {
     private static final int MAX_BYTES = 16 << 20;
 
     private ClassBytes() {}
 
     /**
-     * Reads the whole file.
-     *
      * @throws BadInput if it is over the limit
      * @throws UncheckedIOException if it cannot be read
      */

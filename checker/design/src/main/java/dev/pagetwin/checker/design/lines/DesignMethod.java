@@ -18,39 +18,26 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.TypeInsnNode;
 
-/**
- * The bytecode of one method of a design, which is the user's implementation under test. This record tells which source
- * lines the method has and which methods it calls, so that pagetwin can report the lines that a test never ran.
- *
- * @param owner the class that declares the method, as the ASM library has parsed it
- * @param code the method, as ASM has parsed it
- */
 record DesignMethod(ClassNode owner, MethodNode code) {
     static final String STATIC_INITIALISER = "<clinit>()V";
 
-    /** Matches javac's name for a lambda, such as {@code lambda$save$0}. Group 1 is the enclosing method's name. */
     private static final String LAMBDA_NAME = "^lambda\\$(.+?)\\$.*";
 
     /**
-     * The names that stand for initialisation code. A constructor is named {@code <init>}. javac names a lambda in a
-     * constructor {@code lambda$new$0}, and a lambda in a static initialiser {@code lambda$static$0}.
+     * javac names a lambda in a constructor {@code lambda$new$0}, and one in a static initialiser
+     * {@code lambda$static$0}.
      */
     private static final Set<String> INITIALISER_NAMES = Set.of("<init>", "new", "static");
 
     /**
-     * Matches all that comes before a class's simple name, such as {@code example/Pool$} in {@code example/Pool$Entry}.
-     * The match never ends before a digit, so the anonymous class {@code example/Pool$1} keeps the name {@code Pool$1}.
+     * Matches {@code example/Pool$} in {@code example/Pool$Entry}. Never ends before a digit, so {@code Pool$1} keeps
+     * its name.
      */
     private static final String QUALIFIER = ".*[/$](?=\\D)";
 
     /**
-     * A method that an instruction refers to.
-     *
-     * @param owner the internal name of the method's class, such as {@code example/Pool}
-     * @param signature the method's name and descriptor, such as {@code save()[J}
-     * @param virtual whether an override in a subtype may run instead
-     * @param deferred true if the instruction does not call the method, but creates a lambda or a method reference that
-     *     may call it later
+     * A method that an instruction refers to, such as {@code save()[J} of {@code example/Pool}. It is {@code deferred}
+     * if the instruction only creates a lambda or method reference that may call it later.
      */
     record Callee(String owner, String signature, boolean virtual, boolean deferred) {
         static Callee ofCall(MethodInsnNode call) {
@@ -64,7 +51,6 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         }
     }
 
-    /** The method's name and descriptor, such as {@code save()[J}. */
     String signature() {
         return code.name + code.desc;
     }
@@ -92,15 +78,11 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return (code.access & Opcodes.ACC_STATIC) == 0 && !code.name.equals("<init>");
     }
 
-    /** Whether a constructor that this method calls is {@code super(...)}, judging by the constructor's class. */
     boolean isSuperConstructor(Callee constructor) {
         return code.name.equals("<init>") && constructor.owner().equals(owner.superName);
     }
 
-    /**
-     * The method's name in the source. A lambda has the name of the method around it, and a constructor has the name of
-     * its class.
-     */
+    /** A lambda has the name of the method around it, and a constructor has the name of its class. */
     String sourceName() {
         String name = code.name.replaceFirst(LAMBDA_NAME, "$1");
         return INITIALISER_NAMES.contains(name) ? owner.name.replaceFirst(QUALIFIER, "") : name;
@@ -119,10 +101,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return List.of(code.instructions.toArray());
     }
 
-    /**
-     * The instructions that a passing test can run. This leaves out the code that creates and throws an
-     * {@code AssertionError}.
-     */
+    /** Leaves out the code that creates and throws an {@code AssertionError}. */
     private List<AbstractInsnNode> passingInstructions() {
         List<AbstractInsnNode> passing = new ArrayList<>();
         boolean inFailedAssertion = false;
@@ -146,7 +125,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
     /** The source lines that a passing test can run; empty if the class file has no line numbers. */
     Set<Integer> lines() {
         Set<Integer> lines = new TreeSet<>();
-        int line = 0; // 0 until the first line marker
+        int line = 0;
         for (AbstractInsnNode instruction : passingInstructions()) {
             // Labels and other pseudo-instructions have a negative opcode.
             boolean isRealInstruction = instruction.getOpcode() >= 0;
@@ -159,12 +138,10 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return lines;
     }
 
-    /** The methods that this method calls or turns into lambdas, and the initialisers of static fields it reads. */
     List<Callee> allCallees() {
         return calleesOf(instructions());
     }
 
-    /** Like {@link #allCallees}, but without the calls that build the error of a failed assertion. */
     List<Callee> calleesInPassingTest() {
         return calleesOf(passingInstructions());
     }

@@ -23,60 +23,33 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/**
- * Measures which lines of a design (the user's implementation under test) have run, with the JaCoCo library. Each time
- * that pagetwin loads a design, the design gets its own class loader and its own instance of this class. Thread-safe.
- *
- * <p>JaCoCo gives each class an array of booleans, called <em>probes</em>. It instruments the class's code so that a
- * probe is set whenever execution passes a certain point. The measurement has four stages:
- *
- * <ol>
- *   <li>{@link #instrumentReachableClasses} inserts the probes into the user's classes that the design can reach.
- *   <li>The design's class loader gets those class files from {@link #withProbes}.
- *   <li>At run time, each class fetches its array from {@link #probesOf}.
- *   <li>{@link #notes} turns the arrays into messages that name the lines that never ran.
- * </ol>
- */
+/** Measures with JaCoCo which lines of a design have run. Each load of a design has its own. Thread-safe. */
 public final class LineCoverage {
-    /** The class loader of a design, through which its classes find their probes. */
     public interface Loader {
-        /** The coverage of the classes that this loader defines. */
         LineCoverage lineCoverage();
     }
 
     /** The stack slots that {@link #emitProbeLookup}'s code needs: one for the class, and two for its id, a long. */
     private static final int PROBE_LOOKUP_STACK = 3;
 
-    /** The probes of each class, by JaCoCo's id of the class. */
     private final Map<Long, ExecutionData> probes = new HashMap<>();
 
-    /** The class files with probes, by the full name of the class. */
     private final Map<String, byte[]> instrumented = new HashMap<>();
 
-    /** The original class files of the instrumented classes. */
     private final List<ReachableCode.ClassFile> classes = new ArrayList<>();
 
-    /** The methods whose lines are expected to run. */
     private final Set<DesignMethod> testable = new HashSet<>();
 
-    /** The name and descriptor of each method that the design's code calls. */
     private final Set<String> calledSignatures = new HashSet<>();
 
-    /** The signatures that the hooks may call. */
     private final Set<String> calledByHooks = new HashSet<>();
 
     /** The internal names of the classes of which the reachable code creates instances. */
     private final Set<String> instantiated = new HashSet<>();
 
-    /** Messages about class files that could not be read or instrumented. */
     private final List<String> problems = new ArrayList<>();
 
-    /**
-     * Instruments a design's class, and the user's other classes that it uses. Call this before any of them is loaded.
-     *
-     * @param className the full name of the design's class
-     * @param classpath finds the file of one of the user's classes, by its full name
-     */
+    /** Call this before any of the design's classes is loaded. */
     public synchronized void instrumentReachableClasses(String className, Function<String, @Nullable URL> classpath) {
         String design = className.replace('.', '/');
         ReachableCode code;
@@ -120,12 +93,6 @@ public final class LineCoverage {
         }
     }
 
-    /**
-     * JaCoCo calls this method for each class that it instruments. The method allocates the class's probes, and emits
-     * the bytecode for the call {@code LineCoverage.probesOf(TheClass.class, classId)}.
-     *
-     * @return the number of stack slots that the emitted bytecode needs
-     */
     private int emitProbeLookup(long classId, String className, int probeCount, MethodVisitor code) {
         probes.putIfAbsent(classId, new ExecutionData(classId, className, probeCount));
         code.visitLdcInsn(Type.getObjectType(className));
@@ -140,7 +107,7 @@ public final class LineCoverage {
     }
 
     /**
-     * Returns the probes of an instrumented class. The class itself calls this method, before its first line runs.
+     * An instrumented class calls this before its first line runs.
      *
      * @throws IllegalStateException if the class's loader has no probes for the class
      */
@@ -158,15 +125,11 @@ public final class LineCoverage {
         return probes.get(classId);
     }
 
-    /** Returns the instrumented version of a class file, or {@code classFile} itself if there is no such version. */
     public synchronized byte[] withProbes(String className, byte[] classFile) {
         return instrumented.getOrDefault(className, classFile);
     }
 
-    /**
-     * Whether the design's code may call a method whose name and descriptor match a regular expression. If some of the
-     * code could not be read, the answer is true.
-     */
+    /** {@code signature} is a regular expression for a name and descriptor. True if some code could not be read. */
     public synchronized boolean mayCall(String signature) {
         return calledSignatures.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }
@@ -180,12 +143,10 @@ public final class LineCoverage {
         return instantiated.contains(type.getName().replace('.', '/'));
     }
 
-    /** The design's own classes that its code can reach. */
     public synchronized List<String> classNames() {
         return classes.stream().map(file -> file.type().name.replace('/', '.')).toList();
     }
 
-    /** The probes that were hit so far. */
     public synchronized LineHits hits() {
         Map<Long, BitSet> hits = new HashMap<>();
         probes.forEach((classId, data) -> {
@@ -199,7 +160,7 @@ public final class LineCoverage {
     }
 
     /**
-     * Adds the hits of another copy of the same design, which another class loader has loaded.
+     * Adds the hits of a copy of the same design in another class loader.
      *
      * @throws IllegalArgumentException if that copy has other class files
      */
@@ -213,10 +174,7 @@ public final class LineCoverage {
         }
     }
 
-    /**
-     * The messages to print when the design has passed its test: how many lines ran, and which did not. Call this only
-     * when no thread runs the design.
-     */
+    /** Says how many lines ran, and which did not. Call this only when no thread runs the design. */
     public synchronized List<String> notes() {
         ExecutionDataStore store = new ExecutionDataStore();
         probes.values().forEach(store::put);

@@ -21,26 +21,17 @@ import org.jacoco.core.analysis.IMethodCoverage;
 import org.jacoco.core.data.ExecutionDataStore;
 import org.objectweb.asm.tree.MethodNode;
 
-/**
- * Describes the line coverage of a design (the user's implementation under test) in notes such as "40 of 43 lines of
- * the design ran" and "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has run.
- *
- * <p>{@link LineCoverage} measures the coverage with the JaCoCo library. It then calls {@link #addClass} for each class
- * of the design, and finally {@link #notes}.
- */
+/** Writes notes such as "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has. */
 final class LineCoverageNotes {
-    /** A method in the source. Its lambdas count as a part of it, although they are separate methods in bytecode. */
+    /** A method in the source, together with its lambdas. */
     private record SourceMethod(String file, String owner, String name) {}
 
     private record FileLine(String file, int number) {}
 
-    /** The methods whose lines are expected to run. All other methods are ignored. */
     private final Set<DesignMethod> testable;
 
-    /** JaCoCo's record of the code that has run. A probe is a flag that the code sets when it passes. */
     private final ExecutionDataStore probes;
 
-    /** Every line that is expected to run, with its method. */
     private final Map<FileLine, SourceMethod> methodByLine =
             new TreeMap<>(Comparator.comparing(FileLine::file).thenComparingInt(FileLine::number));
 
@@ -52,7 +43,6 @@ final class LineCoverageNotes {
         this.probes = probes;
     }
 
-    /** Adds the lines of a class's testable methods. */
     void addClass(ReachableCode.ClassFile file) {
         Map<String, IMethodCoverage> bySignature = new HashMap<>();
         try {
@@ -92,7 +82,6 @@ final class LineCoverageNotes {
         }
     }
 
-    /** The count of lines that ran, followed by a note for each method that has lines that never ran. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!methodByLine.isEmpty()) {
@@ -113,7 +102,6 @@ final class LineCoverageNotes {
         return notes;
     }
 
-    /** Adds a note such as "never ran: Pool.java:17-19 in free()", unless all lines of the method have run. */
     private void addNoteOnMissedLines(List<String> notes, SourceMethod method, List<FileLine> methodLines) {
         List<Integer> missed = methodLines.stream()
                 .filter(line -> !linesThatRan.contains(line))
@@ -127,10 +115,9 @@ final class LineCoverageNotes {
         notes.add("never ran: " + fileName + ":" + ranges(missed) + relation + method.name() + "()");
     }
 
-    /** Formats ascending numbers as ranges. For example, 3, 4, 5 and 9 give {@code 3-5,9}. */
     private static String ranges(List<Integer> numbers) {
         StringJoiner text = new StringJoiner(",");
-        int startIndex = 0; // where the current range begins
+        int startIndex = 0;
         for (int i = 0; i < numbers.size(); i++) {
             boolean endsRange = i == numbers.size() - 1 || numbers.get(i + 1) > numbers.get(i) + 1;
             if (endsRange) {

@@ -12,33 +12,14 @@ import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.FieldInsnNode;
 import org.objectweb.asm.tree.MethodInsnNode;
 
-/**
- * The static fields that a design (the user's implementation under test) may read. They are found in the design's
- * bytecode, so the result also covers code that has not run yet.
- *
- * <p>A JUnit test might set such a field in order to configure the design. That would have no effect, because pagetwin
- * loads the design's classes anew. {@code TestStaticsCheck} uses this record to detect the mistake.
- *
- * @param reads an entry for each instruction that reads a static field
- * @param ownClasses the full names of the design's own classes, whose code was searched
- * @param calledClasses the full names of the other classes that the design calls, such as those of libraries
- */
+/** The static fields that a design may read, found in its bytecode, so also in code that has not run yet. */
 public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> calledClasses) {
     /**
-     * One read of a static field.
-     *
-     * @param className the class that declares or inherits the field
-     * @param field the field's name
-     * @param asCache whether the field is read in order to call {@code computeIfAbsent} on it, as is usual for a cache
+     * {@code className} declares or inherits the field. {@code asCache} says that the read is for a
+     * {@code computeIfAbsent}.
      */
     public record Read(String className, String field, boolean asCache) {}
 
-    /**
-     * Searches the code of a design.
-     *
-     * @param className the full name of the design's class
-     * @param classpath finds the class file for a full class name; gives null if the class is not the design's own
-     */
     public static StaticReads search(String className, Function<String, @Nullable URL> classpath) {
         StaticReads found = new StaticReads(new ArrayList<>(), new TreeSet<>(), new TreeSet<>());
         ReachableCode code = ReachableCode.read(className.replace('.', '/'), classpath);
@@ -62,9 +43,8 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
     }
 
     /**
-     * Whether the read begins an expression such as {@code CACHE.computeIfAbsent(key, k -> ...)}. In bytecode, the read
-     * of {@code CACHE} comes first, then the arguments, and then the call. Only simple arguments are skipped. After
-     * any other instruction, a call of {@code computeIfAbsent} might be on another map.
+     * Recognises {@code CACHE.computeIfAbsent(key, k -> ...)}. Only simple arguments are skipped, since after any other
+     * instruction the call might be on another map.
      */
     private static boolean isCacheLookup(FieldInsnNode read) {
         AbstractInsnNode next = read.getNext();
@@ -74,7 +54,6 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
         return next instanceof MethodInsnNode call && call.name.equals("computeIfAbsent");
     }
 
-    /** Whether the instruction is a label, or pushes a constant, a local variable, a boxed value or a lambda. */
     private static boolean isSimpleArgument(AbstractInsnNode instruction) {
         // The opcodes up to ALOAD push constants and local variables. A label has the opcode -1.
         boolean isLabelConstantOrLocal = instruction.getOpcode() <= Opcodes.ALOAD;

@@ -13,11 +13,9 @@ import java.util.stream.Stream;
 import org.objectweb.asm.Type;
 
 /**
- * Chooses the methods of a design (the implementation under test) that a random test is expected to run.
- * {@link LineCoverage} reports unexecuted lines only in these methods. The methods through which pagetwin calls a
- * design are its <em>hooks</em>.
+ * Chooses the methods of a design that a random test is expected to run.
  *
- * <p>The following code is exempt, which means that a test need not run it:
+ * <p>This code is exempt:
  *
  * <ul>
  *   <li>the hooks {@code canSave}, {@code save} and {@code load}, with which an exhaustive search copies the design's
@@ -31,11 +29,9 @@ import org.objectweb.asm.Type;
  * </ul>
  */
 final class TestableMethods {
-    /** The exempt hooks, each given by its name and JVM descriptor. */
     private static final Set<String> EXEMPT_HOOKS =
             Set.of("canSave()Z", "save()[J", "load([J)V", "savesAtUnmap()Z", "scrubs()Z");
 
-    /** All hooks, in the same notation. */
     private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
             .flatMap(kind -> Stream.of(kind.getMethods()))
             .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
@@ -43,7 +39,6 @@ final class TestableMethods {
 
     private final ReachableCode code;
 
-    /** The internal name of the design's class, such as {@code example/BySlot}. */
     private final String design;
 
     private TestableMethods(String design, ReachableCode code) {
@@ -51,11 +46,6 @@ final class TestableMethods {
         this.code = code;
     }
 
-    /**
-     * Returns the methods that a test is expected to run.
-     *
-     * @param design the internal name of the design's class
-     */
     static Set<DesignMethod> find(String design, ReachableCode code) {
         return new TestableMethods(design, code).find();
     }
@@ -80,8 +70,7 @@ final class TestableMethods {
             exempt.addAll(calledOnlyByFailedAssertions(method));
         }
 
-        // Expect every method that exempt code does not call, even if nothing seems to call it. It may be a callback.
-        // Or it may be meant as a hook but have the wrong signature, and then the user should learn that it never ran.
+        // Expect a method even if nothing seems to call it: it may be a callback, or a hook with a wrong signature.
         Set<DesignMethod> remaining = new HashSet<>(code.methods());
         remaining.removeAll(withCallees(exempt));
         expected.addAll(remaining);
@@ -95,12 +84,10 @@ final class TestableMethods {
                 .toList();
     }
 
-    /** Whether a call on the design runs another method with the same signature. */
     private boolean isOverridden(DesignMethod method) {
         return code.resolve(design, method.signature()).noneMatch(method::equals);
     }
 
-    /** All static initialisers, and the design's public constructors if it has several. */
     private List<DesignMethod> exemptInitialisers() {
         List<DesignMethod> constructors = code.publicConstructors(design);
         Stream<DesignMethod> alternativeConstructors = constructors.size() > 1 ? constructors.stream() : Stream.empty();
@@ -109,7 +96,6 @@ final class TestableMethods {
         return Stream.concat(alternativeConstructors, staticInitialisers).toList();
     }
 
-    /** The methods that a method calls only to build the message of a failed assertion. */
     private List<DesignMethod> calledOnlyByFailedAssertions(DesignMethod method) {
         List<DesignMethod.Callee> passing = method.calleesInPassingTest();
         return method.allCallees().stream()
@@ -118,7 +104,6 @@ final class TestableMethods {
                 .toList();
     }
 
-    /** The lambdas that a method creates, and the targets of its method references. */
     private List<DesignMethod> lambdasIn(DesignMethod method) {
         return method.allCallees().stream()
                 .filter(DesignMethod.Callee::deferred)
@@ -126,10 +111,7 @@ final class TestableMethods {
                 .toList();
     }
 
-    /**
-     * The given methods, and all methods that they call directly or indirectly. The search does not enter static
-     * initialisers, and ignores the calls that build the message of a failed assertion.
-     */
+    /** Transitive. Ignores static initialisers, and the calls that build the message of a failed assertion. */
     private Set<DesignMethod> withCallees(Set<DesignMethod> callers) {
         Set<DesignMethod> reached = new HashSet<>(callers);
         Deque<DesignMethod> queue = new ArrayDeque<>(callers);

@@ -25,31 +25,18 @@ import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats a recorded call for the report of a failure, for example as {@code swapRestore(slot=s0, pfn=p1)}. The call
- * goes from the kernel to the design (the implementation under test), or from the design to the kernel.
- *
- * <p>Numbers are printed with the symbols that a counterexample's steps use: {@code p1} is a page frame, {@code s0} a
- * swap slot, {@code v2} a virtual address, {@code o0} a file offset and {@code A} a process. A parameter's annotation
- * or name tells which kind of number it holds. Every {@code long} is decoded as a PTE.
+ * Formats a call, such as {@code swapRestore(slot=s0, pfn=p1)}, with the symbols of a counterexample's steps. A
+ * parameter's annotation or name tells which kind of number it holds. Every {@code long} is a PTE.
  */
 final class CallFormatter {
-    /**
-     * The name of an output parameter. Methods such as {@code expectedTags} write a page's tags into this buffer, one
-     * tag in each byte. They return false if they have found no tags.
-     */
+    /** The output parameter that gets a page's tags, one per byte. Its method returns false if it finds none. */
     private static final String TAGS_OUT = "tagsOut";
 
-    /** The size of the modelled machine: its numbers of processes, swap slots and so on. */
     private final Bounds bounds;
 
     /** The text of each buffer of packed tags that a call has had, by its content. */
     private final Map<ByteBuffer, String> packedTags = new HashMap<>();
 
-    /**
-     * An argument or a result.
-     *
-     * @param symbols the frames, slots, addresses and offsets that the text names
-     */
     private record FormattedValue(String text, Set<String> symbols) {
         static FormattedValue plain(String text) {
             return new FormattedValue(text, Set.of());
@@ -68,17 +55,14 @@ final class CallFormatter {
         this.bounds = bounds;
     }
 
-    /**
-     * Formats the method's name, its arguments, and its result or exception. A buffer is printed with the contents that
-     * it has after the call.
-     */
+    /** A buffer is printed with the contents that it has after the call. */
     String format(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         StringJoiner text = new StringJoiner(", ", method.getName() + "(", ")");
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            // If the call has found no tags, its buffer may still hold another page's tags. Omit the buffer then.
+            // If the call has found no tags, its buffer may still hold another page's.
             boolean isStaleBuffer = name.equals(TAGS_OUT) && !Boolean.TRUE.equals(completion.result());
             if (!isStaleBuffer) {
                 text.add(name + "="
@@ -106,16 +90,12 @@ final class CallFormatter {
         return formatValue(/* name= */ "", method.getAnnotatedReturnType(), completion.result());
     }
 
-    /**
-     * Lists the objects that a call is about: the frames, slots, addresses and offsets in its arguments and result,
-     * and the process if that is the first argument. Each object is given by its symbol, such as {@code p1}.
-     */
     TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         Parameter[] parameters = method.getParameters();
         Set<String> symbols = new LinkedHashSet<>();
         Set<String> symbolsOfFirstArgument = Set.of();
-        String process = ""; // stays empty unless the first argument is a process
+        String process = "";
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
             FormattedValue value = formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
@@ -133,7 +113,6 @@ final class CallFormatter {
         return new TracedCall.Operands(symbols, symbolsOfFirstArgument, process, hasResult);
     }
 
-    /** Says why a call has not returned: it broke a locking rule, ran in an endless loop, or threw an exception. */
     private static String describeAbort(Throwable thrown) {
         if (LockRules.Violation.findAmongCauses(thrown) != null) {
             return "is stopped for its locks";
@@ -143,7 +122,6 @@ final class CallFormatter {
                 : "throws " + thrown.getClass().getSimpleName();
     }
 
-    /** Formats an argument or a result. {@code name} is the parameter's name, or empty for a result. */
     private FormattedValue formatValue(String name, AnnotatedType type, @Nullable Object value) {
         if (value instanceof Long pte) {
             return pte == PteCodec.NONE
@@ -185,17 +163,13 @@ final class CallFormatter {
         return FormattedValue.plain(String.valueOf(number));
     }
 
-    /**
-     * Describes a PTE, for example as {@code swap s0 exclusive}. The flag "waiting" means that the PTE is inaccessible
-     * until memory has been reserved for the page's tags.
-     */
+    /** The flag "waiting" means that the PTE is inaccessible until storage is reserved for the page's tags. */
     private FormattedValue describePte(long pte) {
         if (PteCodec.isMigration(pte)) {
             return FormattedValue.ofSymbol("p" + PteCodec.migrationPfn(pte)).between("migrating ", "");
         }
         if (PteCodec.isSwap(pte)) {
-            // A swap entry has a device (its "type") and an offset. The symbols number the slots of all devices in a
-            // row.
+            // The symbols number the slots of all swap devices in a row.
             int slotsPerDevice = bounds.slots() / bounds.devices();
             int slot = PteCodec.swapType(pte) * slotsPerDevice + PteCodec.swapOffset(pte);
             return FormattedValue.ofSymbol("s" + slot)

@@ -16,38 +16,19 @@ import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.LineNumberNode;
 import org.objectweb.asm.tree.MethodNode;
 
-/**
- * The source location that a failure's report shows beside a recorded call. The calls go between the kernel and a
- * design, which is the implementation under test. There are two kinds:
- *
- * <ul>
- *   <li>A <em>hook</em> is a method of the design that the kernel calls. The report shows where it is implemented.
- *   <li>A <em>service</em> is a method of the kernel that a hook calls. The report shows the line of the call.
- * </ul>
- *
- * @param text the file and line, such as {@code Pool.java:17}, or a phrase such as "not implemented"
- * @param origin whose code is at the location
- */
+/** Where a hook is implemented, or a service is called: {@code Pool.java:17}, or a phrase such as "not implemented". */
 record CallSourceLocation(String text, Origin origin) {
     static final CallSourceLocation NOT_IMPLEMENTED = new CallSourceLocation("not implemented", Origin.MISSING);
 
-    /** Stands in for a location that was not looked up, or could not be found. */
     static final CallSourceLocation UNKNOWN = new CallSourceLocation("", Origin.OTHER);
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
-    /**
-     * The first line of the design's implementation of a hook. If the user has not implemented the hook, the result
-     * says so, or names the class from which the design inherits it.
-     *
-     * @param hook the method as the hooks' interface declares it
-     */
     static CallSourceLocation ofHook(Class<?> design, Method hook) {
         try {
             Class<?> owner =
                     design.getMethod(hook.getName(), hook.getParameterTypes()).getDeclaringClass();
             if (owner == hook.getDeclaringClass()) {
-                // The design only has the interface's default method.
                 return NOT_IMPLEMENTED;
             }
             return isUserClass(owner, design)
@@ -58,7 +39,7 @@ record CallSourceLocation(String text, Origin origin) {
         }
     }
 
-    /** Parses the class file of a class. If the file cannot be found, the result is a node without methods. */
+    /** A class whose file cannot be found gives a node without methods. */
     static ClassNode readBytecode(Class<?> owner) {
         ClassNode type = new ClassNode();
         try (InputStream in = owner.getResourceAsStream("/" + Type.getInternalName(owner) + ".class")) {
@@ -71,7 +52,6 @@ record CallSourceLocation(String text, Origin origin) {
         return type;
     }
 
-    /** The file and first line of the hook in {@code owner}, or only the class's name if the line is unknown. */
     private static String firstLine(Class<?> owner, Method hook) {
         ClassNode type = readBytecode(owner);
         for (MethodNode method : type.methods) {
@@ -86,10 +66,7 @@ record CallSourceLocation(String text, Origin origin) {
         return owner.getSimpleName();
     }
 
-    /**
-     * The line from which the running hook calls a service. That is the innermost stack frame in the user's code. An
-     * inherited hook may have no such frame, and then the hook's innermost frame is used.
-     */
+    /** The innermost frame in the user's code or, if an inherited hook has none, the hook's innermost frame. */
     static CallSourceLocation ofCaller(Class<?> design) {
         List<StackWalker.StackFrame> frames = STACK.walk(CallSourceLocation::framesOfRunningHook);
         for (StackWalker.StackFrame frame : frames) {
@@ -101,16 +78,8 @@ record CallSourceLocation(String text, Origin origin) {
     }
 
     /**
-     * Returns the stack frames of the running hook, innermost first. Both hooks and services are called through proxies
-     * that record the calls. So during a service call, the stack has three parts at its top:
-     *
-     * <ol>
-     *   <li>the frames that record the service call, which are skipped;
-     *   <li>the hook's own frames, which are returned;
-     *   <li>the frames that record the hook call, at which the search stops.
-     * </ol>
-     *
-     * <p>Frames of the JDK are left out too. They are recognised by being in a named module.
+     * Innermost first. The hook's frames lie between those that record the service call and those that record the hook
+     * call. Frames of the JDK, which are in named modules, are left out.
      */
     private static List<StackWalker.StackFrame> framesOfRunningHook(Stream<StackWalker.StackFrame> stack) {
         return stack.dropWhile(frame -> isRecorder(frame.getClassName()))
@@ -124,17 +93,15 @@ record CallSourceLocation(String text, Origin origin) {
                 formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), origin);
     }
 
-    /** Whether a stack frame of this class exists only because calls are recorded. */
     private static boolean isRecorder(String className) {
         return className.startsWith(CallSourceLocation.class.getPackageName()) || className.startsWith("jdk.proxy");
     }
 
-    /** Whether the user has written the class: it is the design's class, or one of the design's helper classes. */
     static boolean isUserClass(Class<?> type, Class<?> design) {
         return type == design || ClassOrigin.isInDesign(type);
     }
 
-    /** Formats a location such as {@code Pool.java:17}. A class file may lack the file's name or the line. */
+    /** A class file may lack the file's name or the line. */
     static String formatLine(Class<?> type, @Nullable String file, int line) {
         return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
     }

@@ -18,35 +18,17 @@ import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
 /**
- * Searches the bytecode of a design (the user's implementation under test) for the source lines that may write one of
- * its fields. {@link FieldWriteFinder} then chooses among these lines. For a field {@code saved}, each of the following
- * counts as a write:
- *
- * <pre>{@code
- * saved = other;          // assigns the field
- * saved[slot] = tags;     // names the field, and then stores to an array
- * saved.remove(slot);     // names the field, and then calls a library method that changes a collection
- * }</pre>
- *
- * <p>After {@code int[] alias = saved}, the write {@code alias[0] = 1} names no field, and is missed. So the scanner
- * also reports whether the code makes such an alias.
+ * Finds the lines that may write a field: they assign it, or name it and then store to an array or change a collection.
+ * A write through an alias is missed, so the scanner also reports whether the code makes one.
  */
 final class FieldWriteScanner {
-    /** The names of library methods that add to or update a collection, an array or a counter. */
     private static final Pattern ADDING_METHODS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
 
     private static final Pattern REMOVING_METHODS = Pattern.compile("(remove|clear|poll|pop|retain).*");
 
-    /**
-     * A line that may write the field.
-     *
-     * @param location the file and line, such as {@code Pool.java:17}
-     * @param removes whether the line removes from a collection
-     */
     record Write(String location, boolean removes) {}
 
-    /** What the instructions of one source line have done so far. */
     private static final class ScannedLine {
         final String location;
 
@@ -59,7 +41,6 @@ final class FieldWriteScanner {
             this.location = location;
         }
 
-        /** Whether the call has a parameter that could take an array or collection that was read from the field. */
         boolean mayPassFieldTo(MethodInsnNode call) {
             return Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedContainerTypes::contains);
         }
@@ -67,10 +48,8 @@ final class FieldWriteScanner {
 
     private final Class<?> design;
 
-    /** An access to a field with any of these names counts as an access to the field that is searched for. */
     private final Set<String> fieldNames;
 
-    /** The methods that were already scanned, such as {@code example.Pool.free}. */
     private final Set<String> scannedMethods = new HashSet<>();
 
     private final Set<Write> writes = new LinkedHashSet<>();
@@ -81,7 +60,6 @@ final class FieldWriteScanner {
         this.fieldNames = fieldNames;
     }
 
-    /** Scans a method of the design, and the user's methods that it calls. */
     static FieldWriteScanner scan(Class<?> design, String methodName, Set<String> fieldNames) {
         FieldWriteScanner scanner = new FieldWriteScanner(design, fieldNames);
         scanner.scanMethodsNamed(design, methodName);
@@ -97,10 +75,6 @@ final class FieldWriteScanner {
         return hasFoundAlias;
     }
 
-    /**
-     * Scans the methods with this name, and their lambdas, in a class and its superclasses. Stops at the first class
-     * that is not the user's.
-     */
     private void scanMethodsNamed(Class<?> start, String name) {
         for (Class<?> type = start;
                 type != null && CallSourceLocation.isUserClass(type, design);
@@ -131,7 +105,6 @@ final class FieldWriteScanner {
         }
     }
 
-    /** Notes an assignment to the field, or a read of the container that the field holds. */
     private void scanFieldAccess(FieldInsnNode field, ScannedLine line) {
         line.hasNamedField = true;
         if (field.getOpcode() == Opcodes.PUTFIELD) {
@@ -144,7 +117,6 @@ final class FieldWriteScanner {
         }
     }
 
-    /** Follows a call into the user's code, or notes a call that changes a library's collection. */
     private void scanCall(MethodInsnNode call, ScannedLine line) {
         // A constructor does not count, since its object is not yet a part of the design.
         if (call.name.equals("<init>")) {
@@ -153,7 +125,7 @@ final class FieldWriteScanner {
         Class<?> userClass = findUserClass(call.owner);
         if (userClass != null) {
             hasFoundAlias |= line.mayPassFieldTo(call);
-            // If the callee is in a supertype of the design, the design may override it. So start at the design then.
+            // The design may override a method of its supertype.
             Class<?> start = userClass.isAssignableFrom(design) ? design : userClass;
             scanMethodsNamed(start, call.name);
             return;
@@ -170,8 +142,7 @@ final class FieldWriteScanner {
     }
 
     /**
-     * Whether the field holds a container: an array, or an object of a library class such as {@code HashMap}. Aliases
-     * matter only for containers, since a write to an object of the user's class always names one of its fields.
+     * An array or a library's object. Only their aliases matter: a write to a user's object names one of its fields.
      */
     private boolean isContainer(FieldInsnNode field) {
         Type type = Type.getType(field.desc);
@@ -179,7 +150,6 @@ final class FieldWriteScanner {
                 || (type.getSort() == Type.OBJECT && findUserClass(type.getInternalName()) == null);
     }
 
-    /** The class with this internal name if it is the user's; else null. */
     private @Nullable Class<?> findUserClass(String internalName) {
         try {
             Class<?> type =

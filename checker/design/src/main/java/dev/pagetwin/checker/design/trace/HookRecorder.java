@@ -26,20 +26,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Records the calls between one kernel and its design (the implementation under test), so that the report of a failure
- * can show them. A failure is replayed once it is found, and only that replay uses a recorder. So recording does not
- * slow a search down.
- *
- * <p>A <em>hook</em> is a method of the design that the kernel calls. A <em>service</em> is a method of the kernel that
- * a hook calls. {@link #wrap} puts one dynamic proxy in front of the hooks, and another in front of the services. Each
- * proxy sees a call as an {@link Invocation}, passes it on, and records it.
- *
- * <p>For each step of the kernel, pagetwin calls {@link #start} and {@link #stepBegins}, runs the step, and calls
- * {@link #stepEnds}. Then it calls some hooks itself, to check the design's state. These calls are <em>queries</em>.
- * Finally it calls {@link #stop} to get the recorded calls.
+ * Records the hooks and services between a kernel and its design, through dynamic proxies. Only the replay of a failure
+ * uses it, so it slows no search. For each step, call {@link #start}, {@link #stepBegins}, {@link #stepEnds} and
+ * {@link #stop}. The hooks that pagetwin itself calls between the last two are queries.
  */
 public final class HookRecorder implements CallTracer {
-    /** The hooks that are recorded as queries. {@code get} reads a PTE, and the other two read saved tags. */
     private static final Set<String> QUERY_HOOKS = Set.of("get", "expectedTags", "expectedFileTags");
 
     private final StepLog log;
@@ -47,17 +38,10 @@ public final class HookRecorder implements CallTracer {
     private final CallFormatter formatter;
     private final ServiceRecorder services;
 
-    /** Boots a kernel whose calls go through this recorder. */
     private final Function<HookRecorder, Kernel> booter;
 
-    /** Caches the source location at which the design implements each hook. */
     private final Map<Method, CallSourceLocation> hookLocations = new HashMap<>();
 
-    /**
-     * A recorder for a kernel of this size.
-     *
-     * @param booter boots the kernel, with hooks that the given recorder has {@linkplain #wrap wrapped}
-     */
     public HookRecorder(Bounds bounds, Function<HookRecorder, Kernel> booter) {
         this.formatter = new CallFormatter(bounds);
         this.log = new StepLog(formatter);
@@ -95,7 +79,6 @@ public final class HookRecorder implements CallTracer {
         return log.stop();
     }
 
-    /** Records that the MMU has updated the flags of a PTE by itself. */
     @Override
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (isRecording()) {
@@ -103,7 +86,6 @@ public final class HookRecorder implements CallTracer {
         }
     }
 
-    /** Records that a trylock fails because a simulated other CPU holds the lock with this name. */
     @Override
     public void lockIsBusy(Supplier<String> lock) {
         if (isRecording()) {
@@ -118,9 +100,7 @@ public final class HookRecorder implements CallTracer {
     }
 
     /**
-     * Returns a proxy that records calls and passes them on to the design. The kernel must call this proxy.
-     *
-     * @param onAttach receives the proxy of the services, each time that the kernel calls the design's {@code attach}
+     * The kernel must call the returned proxy. {@code onAttach} gets the proxy of the services at each {@code attach}.
      */
     public DesignHooks wrap(DesignHooks design, Consumer<Object> onAttach) {
         Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
@@ -134,10 +114,6 @@ public final class HookRecorder implements CallTracer {
         });
     }
 
-    /**
-     * At boot, the kernel calls {@code attach(env)}, where {@code env} is the object that has the services. This method
-     * replaces that argument by a recording proxy.
-     */
     private void wrapServices(DesignHooks design, Invocation attach, Consumer<Object> onAttach) {
         Object env = attach.arguments()[0];
         if (env != null) {
@@ -156,7 +132,6 @@ public final class HookRecorder implements CallTracer {
         return log.isInStep() || (log.level() == Level.DETAILS_AND_QUERIES && QUERY_HOOKS.contains(hook.name()));
     }
 
-    /** Calls a hook of the design, and records it with its services and the fields that it has changed. */
     private Invocation.Completion callAndRecord(DesignHooks design, Invocation call) {
         CallSourceLocation location = hookLocations.computeIfAbsent(
                 call.method(), hook -> CallSourceLocation.ofHook(design.getClass(), hook));
@@ -176,11 +151,7 @@ public final class HookRecorder implements CallTracer {
         return completion;
     }
 
-    /**
-     * Calls a hook that the design does not override, so that the interface's default method runs. Some default
-     * methods, such as {@code getAndClearAll}, call other hooks. Then those hooks are recorded, and the default method
-     * is not. A default method that calls no other hook is recorded as "not implemented".
-     */
+    /** If the default method calls other hooks, only those are recorded. Otherwise it is "not implemented". */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = log.hookCount();
         Invocation.Completion completion = call.invokeDefaultMethod();

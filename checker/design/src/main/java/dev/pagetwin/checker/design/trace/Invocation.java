@@ -8,19 +8,16 @@ import java.util.Set;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A call that a proxy has intercepted. */
 @SuppressWarnings("nullness") // Reflection passes null arguments and results on as they come.
 record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     private static final Set<String> CONSTANT_GETTERS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
-    /** The result or the exception of a call. */
     record Completion(@Nullable Object result, @Nullable Throwable thrown) {
         boolean threw() {
             return thrown != null;
         }
     }
 
-    /** Implements the interfaces by a handler. */
     static Object newProxy(Class<?>[] interfaces, Function<Invocation, Completion> handler) {
         return Proxy.newProxyInstance(Invocation.class.getClassLoader(), interfaces, (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {
@@ -44,7 +41,6 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
         return CONSTANT_GETTERS.contains(name());
     }
 
-    /** Makes the call on the real object. */
     Completion invokeOn(Object target) {
         try {
             return new Completion(method.invoke(target, arguments), null);

@@ -9,22 +9,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Records, for a {@link HookRecorder}, the services that one hook calls. A <em>hook</em> is a method of the design (the
- * implementation under test) that the kernel calls. A <em>service</em> is a method of the kernel that the hook calls.
- *
- * <p>Hooks can nest. To test races, a service that accesses the page table may simulate a second CPU. That CPU may call
- * hooks of its own, while the first CPU's hook is still waiting for the service to return.
+ * Records the services that one hook calls. Hooks can nest: a page table service may simulate a second CPU, which calls
+ * hooks of its own.
  */
 final class ServiceRecorder {
-    /** The most service calls that are recorded for one hook. A hook in an endless loop may make a million. */
+    /** A limit for one hook, which may make a million calls in an endless loop. */
     private static final int MAX_SERVICES = 10_000;
 
     private final StepLog log;
 
-    /** The services that the latest hook has called. */
     private List<TracedCall> services = new ArrayList<>();
 
-    /** The number of its service calls beyond {@link #MAX_SERVICES}. */
     private int unrecordedCount;
 
     private boolean inHook;
@@ -66,7 +61,6 @@ final class ServiceRecorder {
         }
     }
 
-    /** Passes a call of the design on to {@code env}, the kernel's object that has the services, and records it. */
     Invocation.Completion callService(DesignHooks design, Object env, Invocation call) {
         Invocation.Completion completion = invokeAllowingNestedHooks(env, call);
         if (!inHook || call.isConstantGetter()) {
@@ -83,7 +77,7 @@ final class ServiceRecorder {
         return completion;
     }
 
-    /** Runs a service. A hook of another CPU overwrites {@link #services} and {@link #inHook}, so they are restored. */
+    /** A hook of another CPU overwrites {@link #services} and {@link #inHook}, so they are restored. */
     private Invocation.Completion invokeAllowingNestedHooks(Object env, Invocation call) {
         List<TracedCall> servicesOfCaller = services;
         boolean wasInHook = inHook;
@@ -95,8 +89,7 @@ final class ServiceRecorder {
 
         inHook = wasInHook;
         services = servicesOfCaller;
-        // A hook is added to the log only when it returns. So the other CPU's hooks are listed above the current hook,
-        // although they ran in the middle of it. Add a marker at the point where they really ran.
+        // A hook is logged when it returns, so the other CPU's hooks are listed above this one. Mark where they ran.
         if (log.hookCount() > hooksBefore) {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }

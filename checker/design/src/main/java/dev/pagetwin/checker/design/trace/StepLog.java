@@ -12,13 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntSupplier;
 
-/**
- * The calls that a {@link HookRecorder} has recorded for one step of the kernel. A <em>hook</em> is a method of the
- * design, which is the implementation under test. A <em>service</em> is a method of the kernel that a hook calls.
- *
- * <p>The log has two parts: the hooks that the kernel calls during the step, and the <em>queries</em>, which are the
- * hooks that pagetwin calls afterwards to check the design's state.
- */
+/** The calls of one step: the hooks during it, and the queries with which pagetwin checks the design afterwards. */
 final class StepLog {
     /** The index of the argument {@code expected} of {@code PageTableEnv.compareAndExchange}. */
     private static final int EXPECTED_PTE = 2;
@@ -27,15 +21,11 @@ final class StepLog {
     private final List<TracedCall> hooks = new ArrayList<>();
     private final Set<TracedCall> queries = new LinkedHashSet<>();
 
-    /** How much is being recorded. */
     private Level level = Level.NOTHING;
 
     private boolean inStep;
 
-    /**
-     * Gives the number of hardware events, such as TLB flushes, in the step so far. Each call is stored with this
-     * number, so that a report can show the calls and the events in their true order.
-     */
+    /** Counts the step's hardware events, so that a report can show calls and events in their true order. */
     private IntSupplier eventCounter = () -> 0;
 
     StepLog(CallFormatter formatter) {
@@ -46,7 +36,6 @@ final class StepLog {
         eventCounter = counter;
     }
 
-    /** Empties the log, and starts to record. */
     void start(Level wanted) {
         level = wanted;
         hooks.clear();
@@ -62,7 +51,6 @@ final class StepLog {
         inStep = false;
     }
 
-    /** Stops recording, and returns the calls. */
     TracedStep stop() {
         level = Level.NOTHING;
         inStep = false;
@@ -81,18 +69,10 @@ final class StepLog {
         return hooks.size();
     }
 
-    /** Adds an entry to the step's list of hooks. */
     void add(TracedCall entry) {
         hooks.add(entry);
     }
 
-    /**
-     * Adds a hook that has ended, or a query if no step is running.
-     *
-     * @param services the services that the hook has called
-     * @param unrecordedServices the number of its further service calls, which were too many to record
-     * @param changes the design's fields that the hook has changed
-     */
     void addHook(
             Invocation call,
             Invocation.Completion completion,
@@ -115,7 +95,6 @@ final class StepLog {
                 eventsSoFar()));
     }
 
-    /** Builds the entry for a call that has neither called services nor changed fields. Does not add it to the log. */
     TracedCall simpleEntry(Invocation call, Invocation.Completion completion, CallSourceLocation location) {
         // compareAndExchange has lost a race if the PTE that it returns is not the expected PTE.
         boolean lostRace = call.name().equals("compareAndExchange")

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Keeps tagged and untagged pages apart, so that few blocks hold tags. A <em>group</em> is a block of tag storage and
- * the frames whose tags it can hold. The proposal has a {@code free_area} for each {@link Use} of a group.
+ * Keeps tagged and untagged pages apart, so that few blocks hold tags. A group is a block of tag storage and the frames
+ * whose tags it can hold. The proposal has a {@code free_area} for each {@link Use} of a group.
  */
 final class FreeListsPolicy implements AllocationPolicy {
     private enum Use {
@@ -24,7 +24,7 @@ final class FreeListsPolicy implements AllocationPolicy {
     private static final List<Use> FOR_TAGGED = List.of(Use.TAGGED, Use.FREE, Use.UNTAGGED);
     private static final List<Use> FOR_UNTAGGED = List.of(Use.UNTAGGED, Use.FREE, Use.TAGGED);
 
-    // For each use, the groups that may have room. Migration and faults change a group unseen, so these are hints.
+    // For each use, the groups that may have room. Only hints: migration and faults change a group unseen.
     private final List<BitSet> withPage =
             Stream.of(Use.values()).map(_ -> new BitSet()).toList();
     private final List<BitSet> withFolio =

@@ -26,7 +26,6 @@ public enum Policy {
         this.description = description;
     }
 
-    /** The name in reports. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -56,7 +55,7 @@ public enum Policy {
         return frame == Ids.NO_PFN && !tagged ? free.take(Area.STORAGE, order) : frame;
     }
 
-    /** As in {@code __rmqueue}, CMA comes first if it has most of the free frames. Tag storage counts as CMA. */
+    /** As in {@code __rmqueue}, CMA, which includes tag storage, comes first if it has most of the free frames. */
     private static boolean isCmaFirst(FreeFrames free) {
         return free.count(Area.CMA) + free.count(Area.STORAGE) > free.count(Area.ORDINARY);
     }

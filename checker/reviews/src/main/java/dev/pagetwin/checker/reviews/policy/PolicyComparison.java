@@ -7,17 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/**
- * The results of every {@link Workload} under every {@link Policy}.
- *
- * @param rows one row for each run, ordered by workload, then by policy
- */
+/** The results of every {@link Workload} under every {@link Policy}, ordered by workload, then by policy. */
 public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurement> rows) {
     private static final int RUNS = Workload.values().length * Policy.values().length;
 
     /**
-     * Runs every workload under every policy. After each workload, the listener gets that workload and the results so
-     * far. If {@code stop} asks to stop, returns the runs that have finished.
+     * After each workload, {@code listener} gets the results so far. If stopped, returns the runs that have finished.
      */
     public static PolicyComparison runAll(
             WorkloadSize size,
@@ -41,22 +36,18 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
         return new PolicyComparison(size, seed, List.copyOf(rows));
     }
 
-    /** Whether every workload was run under every policy. */
     public boolean isComplete() {
         return rows.size() == RUNS;
     }
 
-    /** The rows of a workload. */
     public List<PolicyMeasurement> rows(Workload workload) {
         return rows.stream().filter(row -> row.workload() == workload).toList();
     }
 
-    /** Total steps checked against the specification. */
     public long steps() {
         return rows.stream().mapToLong(PolicyMeasurement::steps).sum();
     }
 
-    /** Whether all runs passed, apart from the expected failures. */
     public boolean passed() {
         return rows.stream().noneMatch(row -> row.outcome() instanceof Failure failure && !failure.isExpected());
     }

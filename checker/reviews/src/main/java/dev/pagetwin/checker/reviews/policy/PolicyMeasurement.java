@@ -3,20 +3,15 @@ package dev.pagetwin.checker.reviews.policy;
 import dev.pagetwin.impl.manager.VmEvent;
 import java.util.Map;
 
-/**
- * One workload under one policy.
- *
- * @param steps the steps that the specification has judged; 0 on a large machine
- */
+/** One workload under one policy. {@code steps} are those that the specification has judged: 0 on a large machine. */
 public record PolicyMeasurement(Policy policy, Workload workload, long steps, Outcome outcome) {
-    /** How a run has ended. */
     public sealed interface Outcome {}
 
     /** @param isExpected whether this is the known flaw of {@link Policy#NUMA} */
     public record Failure(String reason, boolean isExpected) implements Outcome {}
 
     /**
-     * The figures of a run that has passed. They leave out the final check.
+     * The figures of a run that has passed, without its final check.
      *
      * @param data the share of tag storage that held data, averaged over the ticks
      * @param idle the share that held neither tags nor data

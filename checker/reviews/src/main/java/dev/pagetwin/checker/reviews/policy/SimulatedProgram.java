@@ -48,7 +48,6 @@ final class SimulatedProgram {
         data = new byte[pages];
     }
 
-    /** How often a page without tags has got them. */
     long newlyTaggedPages() {
         return newlyTaggedPages;
     }
@@ -91,7 +90,6 @@ final class SimulatedProgram {
         }
     }
 
-    /** Writes to the next pages that the program has yet to set up. */
     void populate(int count) {
         for (int i = 0; i < count && nextToPopulate < endToPopulate; i++) {
             write(nextToPopulate++);
@@ -153,7 +151,7 @@ final class SimulatedProgram {
         }
     }
 
-    /** Loads from each page that has a tag or a byte. The load itself checks the tag. */
+    /** Each load itself checks the tag. */
     void readBack() {
         for (int page = 0; page < pages; page++) {
             if (tags[page] != 0 || data[page] != 0) {

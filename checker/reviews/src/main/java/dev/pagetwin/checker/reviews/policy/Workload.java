@@ -17,7 +17,6 @@ public enum Workload {
         this.description = description;
     }
 
-    /** The name in reports. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -26,7 +25,7 @@ public enum Workload {
         return description;
     }
 
-    /** The pages of each program. Together they fill the memory that they could use if no tag took any room. */
+    /** Together, the programs fill the memory that they could use if no tag took any room. */
     int workingSetPages(WorkloadSize size) {
         int pagesOfAll = switch (this) {
             case SERVICES, ADOPTION -> size.totalPages();
@@ -37,10 +36,7 @@ public enum Workload {
     }
 
     /**
-     * The share of a working set that is PROT_MTE.
-     *
-     * @param program the program's number, from 0
-     * @param time the part of the run that has passed, from 0 to 1
+     * The share of a working set that is PROT_MTE. {@code program} counts from 0, and {@code time} runs from 0 to 1.
      */
     double taggedFraction(int program, double time) {
         return switch (this) {

@@ -29,8 +29,8 @@ import java.util.function.DoubleConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one workload under one policy. The programs start in turn and write to all their pages. Then, in each tick, one
- * of them takes a random action. Rates and durations scale with the machine, and no choice depends on the policy.
+ * Runs one workload under one policy. The programs write to all their pages, and then one acts at random in each tick.
+ * Rates and durations scale with the machine, and no choice depends on the policy.
  */
 final class WorkloadSimulation {
     /** How fast a program sets up its pages after a restart or an mprotect. */
@@ -73,7 +73,6 @@ final class WorkloadSimulation {
     /** The second half of an action of the tick {@code since}. */
     private record Pending(int due, int since, Runnable action) {}
 
-    /** Ends a run as a failure. */
     static final class WrongResult extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -104,11 +103,7 @@ final class WorkloadSimulation {
         }
     }
 
-    /**
-     * Returns null if the run was stopped.
-     *
-     * @param progress gets the part of the run that has passed, from 0 to 1
-     */
+    /** Null if the run was stopped. {@code progress} gets values from 0 to 1. */
     @Nullable
     PolicyMeasurement run(Stop stop, DoubleConsumer progress) {
         Outcome outcome;

@@ -11,18 +11,11 @@ import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The lines that a {@link Review} prints while it runs. A review answers reviewers' questions about a kernel patch
- * series. It searches a model of the series for each question, on a small machine called a <em>preset</em>.
- */
+/** The lines that a {@link Review} prints while it runs. */
 public final class AnswerText {
     private AnswerText() {}
 
-    /**
-     * Formats one answer, such as {@code FAIL  Are the tags back? (9 steps)}.
-     *
-     * @param subject the question, or the name of the preset
-     */
+    /** For example {@code FAIL Are the tags back? (9 steps)}. {@code subject} is the question, or the preset's name. */
     public static List<String> answerLines(String subject, Answer answer, Colours colours) {
         Verdict verdict = ReviewVerdicts.ofAnswer(answer);
         return Wrap.words("  " + verdict.name() + "  ", subject + " (" + evidenceOf(answer) + ")").stream()
@@ -30,7 +23,6 @@ public final class AnswerText {
                 .toList();
     }
 
-    /** The length of the counterexample, or why the search is incomplete, or else the number of states searched. */
     private static String evidenceOf(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null) {
@@ -41,10 +33,7 @@ public final class AnswerText {
     }
 
     /**
-     * A footnote that says which answers are about the fixed series. A search stops at the first bug, so some questions
-     * are checked on the series with its known bugs fixed. Empty if no question needs the fixed series.
-     *
-     * @param pass the word by which the report shows a passing answer
+     * Says which answers are about the fixed series; empty if none is. {@code pass} is the report's word for a pass.
      */
     public static List<String> fixedSeriesFootnote(Review review, String pass) {
         List<Concern> expectedToPass = review.concerns().stream()

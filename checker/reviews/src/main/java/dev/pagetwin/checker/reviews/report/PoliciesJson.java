@@ -12,12 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The JSON form of a {@link PoliciesReport}.
- *
- * <p>The names of the records' components are the JSON keys. {@code @Json.Inline} puts the entries of a component
- * directly into the enclosing object.
- */
+/** The JSON form of a {@link PoliciesReport}. */
 final class PoliciesJson {
     private PoliciesJson() {}
 
@@ -34,12 +29,7 @@ final class PoliciesJson {
                 comparison.rows().stream().map(RowJson::of).toList());
     }
 
-    /**
-     * The whole report.
-     *
-     * @param model a description in words of the machine and its programs
-     * @param steps the steps that the specification has judged in all runs; 0 on a large machine
-     */
+    /** @param steps the steps that the specification has judged in all runs; 0 on a large machine */
     private record Document(
             String command,
             String review,
@@ -50,15 +40,6 @@ final class PoliciesJson {
             long steps,
             List<RowJson> rows) {}
 
-    /**
-     * The size of the simulation.
-     *
-     * @param pages the data pages
-     * @param tagPages the pages of tag storage
-     * @param ratio the data pages whose tags fit in one page of tag storage
-     * @param block the pages in a block, the unit in which tag storage is reserved
-     * @param ticks the length of a run, in random actions of the programs
-     */
     private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
         static SizeJson of(WorkloadSize size) {
             return new SizeJson(
@@ -72,10 +53,6 @@ final class PoliciesJson {
     }
 
     /**
-     * One run: one workload under one policy.
-     *
-     * @param how the policy's description
-     * @param answer the verdict, PASS or FAIL
      * @param divergence why the run has failed; null if it has passed
      * @param metrics the measurements; null if the run has failed
      */
@@ -100,11 +77,8 @@ final class PoliciesJson {
     }
 
     /**
-     * The columns of the report's tables.
-     *
-     * @param moved the pages that were migrated for tags; the table divides this by {@code tagged}
-     * @param askedTagged the pages that were allocated in tagged VMAs
-     * @param askedData the pages that were allocated in other VMAs
+     * The table divides {@code moved} by {@code tagged}. {@code askedTagged} and {@code askedData} count pages
+     * allocated in VMAs of each kind.
      */
     private record MetricsJson(
             double idle,
@@ -144,7 +118,6 @@ final class PoliciesJson {
         }
     }
 
-    /** Rounds to four decimal places. */
     private static double rounded(double share) {
         return Math.round(share * 10_000) / 10_000.0;
     }

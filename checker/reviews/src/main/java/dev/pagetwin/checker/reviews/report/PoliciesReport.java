@@ -18,9 +18,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Formats a comparison of policies: an introduction, the tables of each workload, a legend and a summary line. */
 public record PoliciesReport(PolicyComparison comparison) {
-    /** The overall result. An expected failure does not count. */
+    /** An expected failure does not count. */
     public Verdict verdict() {
         boolean interrupted = !comparison.isComplete();
         boolean foundBug = !comparison.passed();
@@ -28,17 +27,14 @@ public record PoliciesReport(PolicyComparison comparison) {
         return ReviewVerdicts.ofReview(interrupted, foundBug, /* complete= */ true);
     }
 
-    /** Describes the machine and the programs. */
     public List<String> introduction() {
         return Wrap.words(/* prefix= */ "", modelDescription());
     }
 
-    /** The tables of one workload. */
     public List<String> workloadLines(Workload workload, Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
         Wrap.words(/* prefix= */ "", workload.text() + ": " + workload.description())
                 .forEach(line -> lines.add(colours.strong(line)));
-        // A leading ">" aligns a column right.
         Table memory = new Table("policy", ">data", ">idle", ">kept", ">moved", ">swapped out", ">swapped in");
         Table delays = new Table("policy", ">looked", ">waits", ">signals", ">for pins", ">for device", ">refused");
         List<String> failures = new ArrayList<>();
@@ -73,7 +69,6 @@ public record PoliciesReport(PolicyComparison comparison) {
         return lines;
     }
 
-    /** Explains the columns and the policies. */
     public List<String> legend(Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(/* prefix= */ "", COLUMN_LEGEND));
@@ -118,7 +113,6 @@ public record PoliciesReport(PolicyComparison comparison) {
         return String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 
-    /** The summary line. */
     public String sentence() {
         List<PolicyMeasurement> rows = comparison.rows();
         String failedRuns = rows.stream()
@@ -139,7 +133,6 @@ public record PoliciesReport(PolicyComparison comparison) {
                 failedRuns.isEmpty() ? "none failed" : "failed: " + failedRuns);
     }
 
-    /** The report as JSON. */
     public Record json() {
         return PoliciesJson.document(this);
     }

@@ -10,16 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * Two tables that compare how much memory for MTE tags an allocation needs with how much a patch series reserves. That
- * memory, <em>tag storage</em>, is reserved in <em>blocks</em> of one or more pages. Each version of the series has its
- * own <em>formula</em> for the blocks to reserve, and gets a column. A <em>region</em> is a range of data pages
- * together with their tag storage.
- */
+/** Tables of the tag storage that allocations need, with a column for what each formula reserves. */
 final class ReservationTables {
     private ReservationTables() {}
 
-    /** A table with a line for each question, which is about one example allocation. Counts in pages. */
+    /** A line for each question, in pages. */
     static Table ofQuestions(List<Question> questions) {
         Table table = tableWithFormulas("question");
         for (Question question : questions) {
@@ -36,7 +31,7 @@ final class ReservationTables {
         return table;
     }
 
-    /** A table of allocations of all orders, counted in blocks. Consecutive orders with one outcome share a line. */
+    /** In blocks. Consecutive orders with one outcome share a line. */
     static Table ofGrid(List<Row> grid) {
         Table table = tableWithFormulas("region starts", ">block", ">order", "first tag page");
         int first = 0;
@@ -51,12 +46,7 @@ final class ReservationTables {
         return table;
     }
 
-    /**
-     * The line for the orders from the row's own up to {@code lastOrder}.
-     *
-     * <p>The outcome can depend on an allocation's <em>position</em>: the page of a block, counted from 0, in which its
-     * tags begin. The column "first tag page" lists the positions for which the line holds.
-     */
+    /** The column "first tag page" lists the positions for which the line holds. */
     private static Object[] gridCells(Row row, int lastOrder) {
         String regionStart = row.regionStart() == 0 ? "aligned" : row.regionStart() + " pages on";
         String orders = row.order() == lastOrder ? String.valueOf(lastOrder) : row.order() + "-" + lastOrder;
@@ -69,10 +59,6 @@ final class ReservationTables {
         return cells.toArray();
     }
 
-    /**
-     * A table with the given columns, a column for the storage needed, and a column for each formula. A leading
-     * {@code >} aligns a column right.
-     */
     private static Table tableWithFormulas(String... headings) {
         List<String> columns = new ArrayList<>(List.of(headings));
         columns.add(">needed");
@@ -80,10 +66,6 @@ final class ReservationTables {
         return new Table(columns.toArray(String[]::new));
     }
 
-    /**
-     * Whether two rows can share a line. They must differ only in the allocation order, and each must be valid for
-     * every position of the allocation.
-     */
     private static boolean canShareLine(Row row, Row next) {
         return row.holdsAtEveryPosition()
                 && next.holdsAtEveryPosition()
@@ -98,9 +80,8 @@ final class ReservationTables {
     }
 
     /**
-     * Formats a reservation, such as {@code 4 (-1,+2)}: 4 reserved, 1 needed but missing, and 2 not needed.
-     *
-     * @param scale the number of pages in a block, to print pages; or 1, to print blocks
+     * {@code 4 (-1,+2)} is 4 reserved, 1 missing and 2 not needed. {@code scale} is the pages in a block, or 1 to print
+     * blocks.
      */
     private static String reservationText(Reserved reserved, int scale, String pastEndNote) {
         String number = String.valueOf(reserved.blocks() * scale);

@@ -9,11 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The JSON form of a {@link ReviewReport}, which answers reviewers' questions about a kernel patch series. The names of
- * the records' components are the JSON keys. {@code @Json.Inline} puts the entries of a component directly into the
- * enclosing object.
- */
+/** The JSON form of a {@link ReviewReport}. */
 final class ReviewJson {
     private ReviewJson() {}
 
@@ -43,13 +39,7 @@ final class ReviewJson {
                 .toList();
     }
 
-    /**
-     * The whole report.
-     *
-     * @param questions the answers for the posted series, or for the variant that a question needs
-     * @param proposals the answers for the fixes that were proposed in the review
-     * @param others the answers for the alternatives, which should have no bug at all
-     */
+    /** {@code others} has the answers for the alternatives. */
     private record Document(
             String command,
             String review,
@@ -59,15 +49,9 @@ final class ReviewJson {
             List<AnswerJson> proposals,
             List<AnswerJson> others) {}
 
-    /** A question with its answer. {@code property} names the invariant that the question is about. */
     private record QuestionJson(@Json.Inline AnswerJson answer, String question, String property) {}
 
-    /**
-     * The JSON of one answer.
-     *
-     * @param looked the states visited, or the steps that were replayed or taken at random
-     * @param answer PASS, FAIL or INCONCLUSIVE
-     */
+    /** {@code looked} counts the states visited, or the steps that were replayed or taken at random. */
     record AnswerJson(
             String design,
             String preset,

@@ -10,15 +10,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The results of a {@link Review}, with their verdict and summary. A review checks reviewers' questions about a kernel
- * patch series on a model of that series. A <em>design</em> is such a model, and a <em>preset</em> is a small machine
- * on which a design is searched. An {@link Answer} is the result of one search or replay: it has a counterexample if a
- * bug was found, and is complete if all states were covered.
- *
- * @param series the answer to each question, for the posted series or the variant that the question needs
- * @param proposals for each fix that was proposed in the review, the answer to each question
- * @param alternatives for each design that should have no bug at all, the answer for each preset
- * @param interrupted whether the review was interrupted
+ * The results of a {@link Review}: an answer to each question for the series and for each proposal, and one for each
+ * preset for each alternative.
  */
 public record ReviewReport(
         Review review,
@@ -26,10 +19,7 @@ public record ReviewReport(
         List<List<Answer>> proposals,
         List<List<Answer>> alternatives,
         boolean interrupted) {
-    /**
-     * The overall verdict, for which the proposals do not count. An interrupted review is INCONCLUSIVE. Otherwise the
-     * verdict is FAIL if any answer has a counterexample, INCONCLUSIVE if any answer is incomplete, and else PASS.
-     */
+    /** The proposals do not count. */
     public Verdict verdict() {
         List<Answer> answers = Stream.concat(
                         series.stream(), alternatives.stream().flatMap(List::stream))
@@ -39,7 +29,6 @@ public record ReviewReport(
         return ReviewVerdicts.ofReview(interrupted, foundBug, complete);
     }
 
-    /** The summary, which follows the verdict on the last line. */
     public String sentence() {
         if (interrupted) {
             long answered = series.stream()
@@ -55,7 +44,6 @@ public record ReviewReport(
         return String.join("; ", parts);
     }
 
-    /** Counts the failing answers, as in "NAME fails 3 of 13 questions". NAME is the design of the first answer. */
     private static String failureSummary(List<Answer> answers) {
         long failures = answers.stream().filter(Answer::foundBug).count();
         return String.format(
@@ -66,13 +54,11 @@ public record ReviewReport(
                 Phrases.count(answers.size(), "question"));
     }
 
-    /** Says whether all of one design's answers pass, as in "NAME passes all". */
     private static String passSummary(List<Answer> answers) {
         boolean passesAll = answers.stream().map(ReviewVerdicts::ofAnswer).allMatch(Verdict.PASS::equals);
         return answers.get(0).design().name() + (passesAll ? " passes all" : " does not pass all");
     }
 
-    /** The report as JSON. */
     public Record json() {
         return ReviewJson.document(this);
     }

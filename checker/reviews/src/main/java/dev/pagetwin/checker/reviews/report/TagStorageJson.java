@@ -12,15 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The JSON form of a {@link TagStorageReport}, the review of a patch series that lends <em>tag storage</em> (the memory
- * for MTE tags) to data pages. A <em>region</em> is a range of data pages together with their tag storage, which is
- * reserved in <em>blocks</em> of one or more pages. Each version of the series has a <em>formula</em> for the blocks
- * that an allocation must reserve. The report compares each formula with what is really needed.
- *
- * <p>The names of the records' components are the JSON keys. {@code @Json.Inline} puts the entries of a component
- * directly into the enclosing object.
- */
+/** The JSON form of a {@link TagStorageReport}. */
 final class TagStorageJson {
     private TagStorageJson() {}
 
@@ -36,13 +28,6 @@ final class TagStorageJson {
                         .toList());
     }
 
-    /**
-     * The whole report.
-     *
-     * @param questions a few example allocations
-     * @param grid the allocations of all orders, for several block sizes
-     * @param race the results for a race, in which mprotect tags a page while migration is about to copy it
-     */
     private record Document(
             String command,
             String review,
@@ -51,21 +36,11 @@ final class TagStorageJson {
             List<RowJson> grid,
             List<RaceJson> race) {}
 
-    /**
-     * One way to handle the race, and the result of checking it.
-     *
-     * @param copy what the page copy does with the tags
-     */
     private record RaceJson(String copy, @Json.Inline ReviewJson.AnswerJson answer) {}
 
     /**
-     * One example allocation of 2^order pages.
-     *
-     * @param start the first PFN of the region
-     * @param block the pages in a block
-     * @param first the first PFN of the allocation
-     * @param needed the pages of tag storage that are really needed
-     * @param formulas the pages that each formula reserves, by the formula's name
+     * {@code start} and {@code first} are the first PFNs of the region and the allocation. {@code block} and the counts
+     * are in pages.
      */
     private record QuestionJson(
             String question,
@@ -92,13 +67,8 @@ final class TagStorageJson {
     }
 
     /**
-     * One row of the grid: allocations of 2^order pages that all give the same result.
-     *
-     * @param start the first PFN of the region
-     * @param block the pages in a block
-     * @param tagPages the pages of a block, counted from 0, in which the tags of these allocations begin
-     * @param needed the blocks that are really needed
-     * @param formulas the blocks that each formula reserves, by the formula's name
+     * {@code block} is in pages, and {@code needed} and {@code formulas} in blocks. {@code tagPages} are the positions,
+     * from 0.
      */
     private record RowJson(
             int start,
@@ -121,11 +91,8 @@ final class TagStorageJson {
     }
 
     /**
-     * What one formula reserves. A question counts in pages, and a row of the grid counts in blocks.
-     *
-     * @param missing how much is needed but not reserved
-     * @param surplus how much is reserved but not needed
-     * @param beyond the pages reserved past the end of the region's tag storage; null in the grid
+     * A question counts in pages, and the grid in blocks. {@code beyond} is past the region's tag storage; null in the
+     * grid.
      */
     private record ReservedJson(
             int reserved,

@@ -14,24 +14,8 @@ import dev.pagetwin.checker.reviews.ReservationGrid.Row;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Formats the review of the Linux patch series "dynamic tag storage", as text and as JSON. The series lets <em>tag
- * storage</em>, the memory for MTE tags, hold data while no tags need it. The review has two parts.
- *
- * <p>The first part checks arithmetic. Tag storage is reserved in <em>blocks</em> of one or more pages. Each version of
- * the series has a <em>formula</em> for the blocks that an allocation must reserve. The review compares the formula's
- * result with the blocks that are really needed.
- *
- * <p>The second part is about a race. While a page migrates, mprotect may give it tags, although its destination has no
- * tag storage. The model checker tests several ways in which the page copy could handle those tags.
- *
- * @param questions a few example allocations, each with a question about it
- * @param grid a table of allocations of all orders, for several block sizes
- * @param race the result for each way to handle the race
- * @param interrupted whether the review was stopped before its end
- */
+/** Formats the review of dynamic tag storage: the arithmetic of {@code BlockReservation}, and the {@code CopyRace}. */
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
-    /** PASS if the review has finished, every formula is exact, and every way to handle the race passes. */
     public Verdict verdict() {
         boolean foundBug = !isEveryReservationExact()
                 || race.stream().anyMatch(row -> row.answer().foundBug());
@@ -48,7 +32,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return reservations.stream().allMatch(Reserved::isExact);
     }
 
-    /** Formats the review questions (in pages), then the grid (in blocks). Neither needs a search. */
+    /** Formats the questions in pages, and the grid in blocks. */
     public List<String> reservationLines(Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
@@ -60,11 +44,9 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return lines;
     }
 
-    /** Formats the race: its question, the result for each way to handle it, and a note on version 3 of the series. */
     public List<String> raceLines(Colours colours) {
         List<String> lines = new ArrayList<>(Wrap.words("", CopyRace.QUESTION));
         lines.addAll(raceTable().lines(colours));
-        // "Them" is the tags, which one of the ways in the table also saves by PFN.
         lines.addAll(Wrap.words(
                 "",
                 "v3 saves them by PFN too, but restores them before it marks the page as having tag storage. "
@@ -81,11 +63,9 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return table;
     }
 
-    /** The number of states searched or, if a bug was found, its number of steps and the invariants that it breaks. */
     private static String evidenceOf(CopyRace row) {
         Counterexample cex = row.answer().counterexample();
         if (cex == null) {
-            // A preset is the named configuration of the machine that was searched.
             return Phrases.count(row.answer().explored(), "state") + " of "
                     + row.answer().preset().name();
         }
@@ -93,7 +73,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 + String.join(", ", cex.divergence().broken());
     }
 
-    /** The summary line. */
     public String sentence() {
         List<String> parts = new ArrayList<>(interrupted ? List.of("interrupted") : List.of());
         for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
@@ -102,7 +81,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return String.join("; ", parts);
     }
 
-    /** Says in how many rows of the grid a formula is wrong. */
     private String formulaSummary(int formulaIndex) {
         // A row has one reservation for each formula, in the order of FORMULAS.
         List<Reserved> reservations =
@@ -117,7 +95,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return "reserves too many in " + tooMany + ", too few in " + tooFew + " of " + grid.size() + " rows";
     }
 
-    /** The report as JSON. */
     public Record json() {
         return TagStorageJson.document(this);
     }

@@ -7,12 +7,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sorts the entries of a design's hash tables in an order that does not depend on addresses or on the history of the
- * table. An exhaustive search compares saved states byte by byte, so equal tables must be written in the same order.
- *
- * <p>Entries are sorted by a hash of the key's contents. But two keys can have equal contents, such as two buffers
- * with the same tags. Those keys are sorted by where else the design refers to them ({@link PathHashes}). For example,
- * one buffer may also be at {@code buffers[0]}, and the other at {@code buffers[1]}.
+ * Sorts a hash table's entries independently of addresses and history, since an exhaustive search compares saved states
+ * byte by byte. Keys are sorted by a hash of their contents, and ties by {@link PathHashes}.
  */
 final class EntryOrder {
     private final Object design;

@@ -45,17 +45,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * A configuration of the Kryo serialisation library that either copies an object exactly or refuses it.
- * {@link FieldCopier} uses it to save and load the state of a design (the implementation under test) in an exhaustive
- * search, which returns to earlier states to try every possible step.
- *
- * <p>By default, Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a
- * map. A search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can
- * be copied, and any other class throws a {@link KryoException}.
+ * A Kryo that copies an object exactly or throws {@link KryoException}. By default, Kryo silently drops transient
+ * fields, the fields of a collection's subclass and a map's access order, so a search could pass a wrong design.
  */
 @SuppressWarnings({"rawtypes", "unchecked"}) // Kryo's signatures have raw types
 final class ExactKryo extends Kryo {
-    /** The classes that Kryo's own serializers copy exactly. */
     private static final List<Class<?>> COPIED_BY_KRYO = List.of(
             ArrayList.class,
             ArrayDeque.class,
@@ -76,27 +70,17 @@ final class ExactKryo extends Kryo {
             boolean[].class,
             byte[][].class);
 
-    /** The classes that are copied by Java's serialisation. */
     private static final Set<Class<?>> COPIED_BY_JAVA =
             Set.of(AtomicInteger.class, AtomicLong.class, AtomicBoolean.class, Random.class, Semaphore.class);
 
-    /**
-     * The serializer for the collections of third-party libraries, and for the user's subclasses of
-     * {@code AbstractMap}.
-     */
     private final LibraryCollectionSerializer libraryCollections = new LibraryCollectionSerializer();
-    /** Sorts the entries of a hash table. */
     private final EntryOrder entryOrder;
-    /** The serializer for read-write locks. */
     private final ReadWriteLockSerializer readWriteLocks = new ReadWriteLockSerializer();
-    /** The kernel's allocator of tag buffers: the byte arrays in which a design saves the memory tags of a page. */
     private final TagAccess tagAllocator;
 
     @SuppressWarnings(
             "nullness:method.invocation") // the fields are assigned before any method of this object is called
     ExactKryo(DesignHooks design, TagAccess tagAllocator) {
-        // Kryo writes an object once, and writes only a reference when it meets the object again. This preserves shared
-        // objects and cycles.
         super(new MapReferenceResolver() {
             @Override
             public boolean useReferences(Class type) {
@@ -110,8 +94,7 @@ final class ExactKryo extends Kryo {
         setRegistrationRequired(false);
         // Do not rely on declared type arguments: write the actual class of each element.
         setOptimizedGenerics(false);
-        // The design's fields are written by separate calls, and may share objects. So Kryo must remember the objects
-        // that it has seen from one call to the next.
+        // The fields are written by separate calls and may share objects, so Kryo must remember them between calls.
         setAutoReset(false);
         setClassLoader(
                 Objects.requireNonNullElse(design.getClass().getClassLoader(), ClassLoader.getSystemClassLoader()));
@@ -122,9 +105,8 @@ final class ExactKryo extends Kryo {
     }
 
     /**
-     * Whether the class is a lambda, a logger or one of the JDK's comparators. Kryo cannot copy these field by field.
-     * It hands every class for which this method returns true to {@link StatelessFunctionSerializer}, the serializer
-     * that the constructor has registered for closures.
+     * Kryo cannot copy lambdas, loggers and JDK comparators by field, so they go to
+     * {@link StatelessFunctionSerializer}.
      */
     @Override
     public boolean isClosure(Class type) {
@@ -147,7 +129,6 @@ final class ExactKryo extends Kryo {
                 : new StdInstantiatorStrategy().newInstantiatorOf(type);
     }
 
-    /** Chooses how to copy a class. Kryo calls this once for each class that it meets. */
     @Override
     public Serializer getDefaultSerializer(Class type) {
         if (isClosure(type)) {
@@ -169,7 +150,7 @@ final class ExactKryo extends Kryo {
                     ExactKryo::readReentrantLock);
         }
         if (type == StampedLock.class) {
-            // There is nothing to save. A state is saved only between two steps, when the design holds no lock.
+            // A state is saved only between steps, when the design holds no lock.
             return serializer((Output out, StampedLock lock) -> {}, in -> new StampedLock());
         }
         if (COPIED_BY_JAVA.contains(type)) {
@@ -181,9 +162,8 @@ final class ExactKryo extends Kryo {
         if (ReflectedClasses.hasOnlyReadableFields(type) && LibraryCollectionSerializer.covers(type)) {
             return libraryCollections;
         }
-        // An ordinary class is copied field by field. A library's iterator or sublist is refused. It remembers its
-        // collection's count of modifications (modCount), which is not copied. So after a load it would throw a
-        // ConcurrentModificationException.
+        // A library's iterator or sublist is refused: it remembers its collection's modCount, which is not copied, so
+        // it would throw after a load.
         if (ReflectedClasses.hasOnlyReadableFields(type) && !LibraryCollectionSerializer.isFailFastView(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
@@ -208,10 +188,7 @@ final class ExactKryo extends Kryo {
                 || type.getName().startsWith("java.util.ImmutableCollections$");
     }
 
-    /**
-     * A serializer that throws when it is used. The message is just the class, such as "a java.util.WeakHashMap".
-     * {@link FieldCopier} builds the sentence for the user around it.
-     */
+    /** The message is just "a java.util.WeakHashMap" or the like. {@link FieldCopier} builds the sentence around it. */
     private static Serializer<Object> refusingSerializer(Class<?> type) {
         String description = "a " + type.getName();
         return serializer(
@@ -223,15 +200,10 @@ final class ExactKryo extends Kryo {
                 });
     }
 
-    /**
-     * Checks that each library collection that was just written or read can still find all its entries, and throws a
-     * {@link KryoException} otherwise. Returns the number of collections checked.
-     */
     int verifyAndCountLibraryCollections() {
         return libraryCollections.verifyLookups();
     }
 
-    /** Builds a serializer from a function that writes and a function that reads. */
     private static <T extends Object> Serializer<T> serializer(
             BiConsumer<Output, T> writer, Function<Input, T> reader) {
         return new Serializer<T>() {
@@ -247,10 +219,7 @@ final class ExactKryo extends Kryo {
         };
     }
 
-    /**
-     * Writes a byte array, and whether it is a tag buffer from the kernel's allocator. The copy of such a buffer must
-     * come from that allocator too, so that the design can free it.
-     */
+    /** The copy of a tag buffer must come from the kernel's allocator too, so that the design can free it. */
     private void writeBytes(Output out, byte[] bytes) {
         out.writeBoolean(tagAllocator.buffers().isAllocated(bytes));
         out.writeVarInt(bytes.length, /* optimizePositive= */ true);

@@ -12,13 +12,7 @@ import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/**
- * Saves some fields of one instance of a design as an array of longs, and loads such an array back into the same
- * fields. An exhaustive search needs this to return to earlier states, unless the design's own {@code save} and
- * {@code load} cover them. {@link ExactKryo} does the serialisation. Not thread-safe.
- *
- * <p>Some objects, such as static constants, must keep their identity. These {@link SharedObjects} are not copied.
- */
+/** Saves some fields of a design as longs, and loads them back, for an exhaustive search. Not thread-safe. */
 public final class FieldCopier {
     private final DesignHooks design;
     private final List<Field> fields;
@@ -26,14 +20,6 @@ public final class FieldCopier {
     private final SharedObjects shared;
     private final Output out = new Output(/* bufferSize= */ 256, /* maxBufferSize= */ -1);
 
-    /**
-     * Creates the copier of a design that has just booted.
-     *
-     * @param fields the fields to save and load
-     * @param tagAllocator the kernel's allocator of the byte arrays in which a design saves tags
-     * @param services the kernel's objects that the design was given at boot
-     * @param classes the user's classes, whose constants the design may compare by identity
-     */
     public FieldCopier(
             DesignHooks design,
             List<Field> fields,
@@ -47,15 +33,14 @@ public final class FieldCopier {
     }
 
     /**
-     * Returns the current values of the fields. Equal states give equal arrays, unless a collection's internal
-     * layout is copied and depends on the collection's history.
+     * Equal states give equal arrays, unless a collection's internal layout is copied and depends on the collection's
+     * history.
      *
      * @throws Unsupported if a field holds something that cannot be copied exactly
      */
     public long[] save() {
-        // Writing a library's map may change it: the map creates a view, such as its key set, and caches that in a
-        // field. The same state would then give other bytes the next time. So write until no new view appears. A view
-        // is itself a collection, so a new view shows as a larger number of collections.
+        // Writing a library's map may make it cache a view, such as its key set, and so change the bytes. Write until
+        // no new view appears. A view is a collection, so it raises the count.
         int previousCollections = 0;
         int collections = writeFields();
         while (collections > previousCollections) {
@@ -74,7 +59,6 @@ public final class FieldCopier {
         return words;
     }
 
-    /** Writes the fields to {@link #out}, and returns how many library collections were copied field by field. */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private int writeFields() {
         kryo.reset();
@@ -92,11 +76,7 @@ public final class FieldCopier {
         return collections;
     }
 
-    /**
-     * Sets the fields to a state that {@link #save} has returned.
-     *
-     * @throws Unsupported if a field's value cannot be restored exactly
-     */
+    /** @throws Unsupported if a field's value cannot be restored exactly */
     public void load(long[] words) {
         kryo.reset();
         shared.markAsRead();

@@ -16,15 +16,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The Kryo serializer for the hash tables of the JDK and of the library Eclipse Collections. It writes a table as its
- * entries, and builds a new table from them when reading.
- *
- * <p>An exhaustive search compares saved states by their bytes, so equal tables must give equal bytes. The entries are
- * therefore sorted by an {@link EntryOrder} before they are written, except in a {@code LinkedHashMap}.
+ * Writes a hash table of the JDK or of Eclipse Collections as its entries. Equal tables must give equal bytes, so the
+ * entries are sorted, except in a {@code LinkedHashMap}.
  */
 @SuppressWarnings("unchecked") // Kryo hands over each table as an Object
 final class HashTableSerializer extends Serializer<Object> {
-    /** The maps that {@link #writeMap} writes. */
     private static final Set<Class<?>> HASH_MAPS =
             Set.of(HashMap.class, LinkedHashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
@@ -32,7 +28,7 @@ final class HashTableSerializer extends Serializer<Object> {
     private static final Set<Class<?>> UNORDERED =
             Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
-    // The JDK's defaults. The constructor of LinkedHashMap that takes the access order needs them too.
+    // The JDK's defaults, for the constructor of LinkedHashMap that takes the access order.
     private static final int DEFAULT_CAPACITY = 16;
     private static final float DEFAULT_LOAD_FACTOR = 0.75f;
 
@@ -42,12 +38,10 @@ final class HashTableSerializer extends Serializer<Object> {
         this.entryOrder = entryOrder;
     }
 
-    /** Whether this serializer handles a class. */
     static boolean covers(Class<?> type) {
         return HASH_MAPS.contains(type) || type == HashSet.class || EclipseTable.forClass(type) != null;
     }
 
-    /** Whether the class is a hash table whose order is not saved. */
     static boolean isUnordered(Class<?> type) {
         return UNORDERED.contains(type) || EclipseTable.forClass(type) != null;
     }
@@ -75,7 +69,6 @@ final class HashTableSerializer extends Serializer<Object> {
         return readEclipseTable(kryo, in, eclipseTableOf(type));
     }
 
-    /** The adapter through which a table class of Eclipse Collections is created and filled. */
     private static EclipseTable eclipseTableOf(Class<?> type) {
         EclipseTable table = EclipseTable.forClass(type);
         if (table == null) {
@@ -84,7 +77,7 @@ final class HashTableSerializer extends Serializer<Object> {
         return table;
     }
 
-    /** Writes a map. A {@code LinkedHashMap} keeps its order, which is part of its state. Other maps are sorted. */
+    /** A {@code LinkedHashMap} keeps its order, which is part of its state. */
     private void writeMap(Kryo kryo, Output out, Map<Object, Object> map) {
         if (map instanceof LinkedHashMap<Object, Object> linked) {
             out.writeBoolean(isAccessOrdered(linked));
@@ -94,9 +87,7 @@ final class HashTableSerializer extends Serializer<Object> {
         }
     }
 
-    /**
-     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so try a lookup on a clone.
-     */
+    /** There is no getter for the access order, so try a lookup on a clone. */
     private static boolean isAccessOrdered(LinkedHashMap<Object, Object> map) {
         Map<Object, Object> clone = (Map<Object, Object>) map.clone();
         clone.clear();
@@ -142,9 +133,6 @@ final class HashTableSerializer extends Serializer<Object> {
         return set;
     }
 
-    /**
-     * Writes a hash table of Eclipse Collections: first its custom hash function, if it has one, and then its entries.
-     */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private void writeEclipseTable(Kryo kryo, Output out, EclipseTable tableKind, Object table) {
         kryo.writeClassAndObject(out, tableKind.hashingStrategy(table));

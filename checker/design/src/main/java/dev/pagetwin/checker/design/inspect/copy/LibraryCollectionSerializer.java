@@ -19,17 +19,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The Kryo serializer for the collections of third-party libraries, such as Guava's. {@link ExactKryo} uses it to save
- * and load the state of a design. The internals of these collections are unknown, so they are copied field by field
- * (except those that {@link HashTableSerializer} handles). That needs two precautions:
- *
- * <ul>
- *   <li>A copied hash table keeps each key in its old bucket. The bucket is wrong if the key's copy has another hash
- *       code, as with identity hash codes. So the caller must call {@link #verifyLookups} after each write or read.
- *   <li>Many collections count their modifications in a field {@code modCount}, so that a fail-fast iterator can throw
- *       {@code ConcurrentModificationException}. That field is not copied. It only grows, so an exhaustive search would
- *       never recognise a state that it has seen before.
- * </ul>
+ * Copies the collections of libraries, such as Guava, field by field, since their internals are unknown. A key whose
+ * copy has another hash code lies in the wrong bucket, so call {@link #verifyLookups} after each write or read.
+ * {@code modCount} is not copied: it only grows, so a search would never see a state again.
  */
 final class LibraryCollectionSerializer extends Serializer<Object> {
     private static final ClassValue<List<Field>> COPIED_FIELDS = new ClassValue<>() {
@@ -41,13 +33,9 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
         }
     };
 
-    /** The library collections that were written or read since the last {@link #verifyLookups}. */
     private final List<Object> unverified = new ArrayList<>();
 
-    /**
-     * Whether this serializer handles a class. Besides the collections of libraries, it handles every subclass of
-     * {@code AbstractMap}, even the user's own, since Kryo's usual serializer fails on the fields of that JDK class.
-     */
+    /** Covers every subclass of {@code AbstractMap} too, since Kryo's usual serializer fails on that class's fields. */
     static boolean covers(Class<?> type) {
         if (isFailFastView(type)) {
             return false;
@@ -58,8 +46,7 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
     }
 
     /**
-     * Whether the class is a library's iterator or sublist. Such an object remembers the {@code modCount} of its
-     * collection. It cannot be copied, since it would find another count in the collection's copy, and throw.
+     * A library's iterator or sublist cannot be copied: it would find another {@code modCount} in the copy, and throw.
      */
     static boolean isFailFastView(Class<?> type) {
         if (!ReflectedClasses.isLibrary(type)) {
@@ -107,8 +94,6 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
     }
 
     /**
-     * Checks that the collections that were just written or read can find all their entries.
-     *
      * @return the number of collections that were checked
      * @throws KryoException if a collection cannot find an entry
      */
@@ -128,9 +113,8 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
     }
 
     /**
-     * Iterates over a collection, only for the side effect: a map may create its entry set at the first iteration, and
-     * cache it in a field. pagetwin's leak check causes the same side effect, since it iterates over the design's
-     * collections. Without this call, a collection would be saved differently before and after a leak check.
+     * A map may cache its entry set at the first iteration, which the leak check also causes. Without this call, a
+     * collection would be saved differently before and after a leak check.
      */
     private static void createCachedViews(Object collection) {
         DirectReferences.forEach(collection, (label, child) -> {});
@@ -146,7 +130,6 @@ final class LibraryCollectionSerializer extends Serializer<Object> {
         return key == null || ((Set<?>) mapOrSet).contains(key);
     }
 
-    /** Forgets the collections that wait for verification. */
     void reset() {
         unverified.clear();
     }

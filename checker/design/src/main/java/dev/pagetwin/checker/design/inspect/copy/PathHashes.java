@@ -14,26 +14,18 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Hashes each object of a design (the implementation under test) by where it is, and not by what it contains. For
- * example, the objects at {@code buffers[0]} and {@code buffers[1]} get different hashes even if they are equal.
- * {@link EntryOrder} uses this to break ties.
- *
- * <p>The design itself has the hash 0. A reference from a parent to a child gives the child a hash that mixes the
- * parent's hash with the reference's label, such as an array index. If several references lead to an object, their
- * hashes are added up. So the result does not depend on the order in which a hash table lists its entries.
+ * Hashes each object of a design by where it is, such as {@code buffers[0]}, and not by its contents. The hashes of
+ * several references are added up, so the order of a hash table has no effect.
  */
 final class PathHashes {
     private static final int MULTIPLIER = 31;
 
-    /** A reference to a child. The label tells it from the parent's other references. */
     private record Reference(@Nullable Object child, long label) {}
 
     private final Object design;
 
-    /** Hashes an object by what it contains. */
     private final ToLongFunction<@Nullable Object> contentHash;
 
-    /** The hash of each object. Empty until the first hash is asked for. */
     private final Map<Object, Long> hashes = new IdentityHashMap<>();
 
     PathHashes(Object design, ToLongFunction<@Nullable Object> contentHash) {
@@ -53,7 +45,6 @@ final class PathHashes {
         return object == null ? 0 : hashes.getOrDefault(object, 0L);
     }
 
-    /** Fills {@link #hashes} by a breadth-first walk from the design, one level at a time. */
     private void hashAllObjects() {
         hashes.put(design, 0L);
         List<Object> level = List.of(design);
@@ -66,7 +57,6 @@ final class PathHashes {
         }
     }
 
-    /** Returns each child of the parents, with the sum of the hashes of their references to it. */
     private Map<Object, Long> hashChildrenOf(List<Object> parents) {
         Map<Object, Long> childHashes = new IdentityHashMap<>();
         for (Object parent : parents) {
@@ -86,7 +76,6 @@ final class PathHashes {
         return new SplittableRandom(MULTIPLIER * parentHash + label).nextLong();
     }
 
-    /** The references of an object. Except in an unordered hash table, their labels are their positions: 0, 1, 2... */
     private List<Reference> referencesFrom(Object parent) {
         if (HashTableSerializer.isUnordered(parent.getClass())) {
             return referencesFromHashTable(parent);
@@ -103,8 +92,8 @@ final class PathHashes {
     }
 
     /**
-     * A hash table has no stable positions. So a value is labelled with the contents of its key, and a key with the
-     * contents of its value. The key's label is inverted, to tell keys from values.
+     * A hash table has no stable positions, so a value is labelled with its key's contents, and a key with its value's,
+     * inverted to tell the two apart.
      */
     private List<Reference> referencesFromHashTable(Object table) {
         List<Reference> references = new ArrayList<>();

@@ -11,23 +11,15 @@ import java.util.Map;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/**
- * The Kryo serializer for a {@link ReentrantReadWriteLock} and its two halves, the read lock and the write lock. The
- * whole lock is saved as its hold counts, and a half as a reference to the whole.
- */
+/** Saves a {@link ReentrantReadWriteLock} as its hold counts, and each half as a reference to the whole. */
 public final class ReadWriteLockSerializer extends Serializer<Object> {
-    /**
-     * Maps the two halves of each lock that was saved so far to the whole lock. A half has no getter for its whole
-     * lock. So a half can be saved only if its whole lock was saved first.
-     */
+    /** A half has no getter for its whole lock, so it can be saved only after the whole. */
     private final Map<Object, ReentrantReadWriteLock> wholeByHalf = new IdentityHashMap<>();
 
-    /** Whether the class is a read-write lock, or a part of one. */
     public static boolean covers(Class<?> type) {
         return type.getNestHost() == ReentrantReadWriteLock.class;
     }
 
-    /** Forgets the locks of the last save. */
     void reset() {
         wholeByHalf.clear();
     }
@@ -57,7 +49,6 @@ public final class ReadWriteLockSerializer extends Serializer<Object> {
             return type == ReentrantReadWriteLock.ReadLock.class ? whole.readLock() : whole.writeLock();
         }
         ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
-        // Take each half as often as it was held. The counts come in the order in which write() has written them.
         for (Lock half : List.of(lock.writeLock(), lock.readLock())) {
             for (int holds = in.readInt(); holds > 0; holds--) {
                 half.lock();

@@ -15,34 +15,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The objects that {@link FieldCopier} must not copy when it saves the state of a design (the implementation under
- * test). All saved states share them. They are the design itself, the kernel's objects that the design calls, static
- * constants, and the stateless lambdas that the design has at boot.
- *
- * <p>When the serialisation library Kryo meets an object for the second time, it writes only the object's number. So
- * to keep Kryo from copying the shared objects, this class tells it that it has already met them.
+ * The objects that all saved states share: the design, its services, static constants, and the stateless lambdas that
+ * it has at boot. Kryo is told that it has already met them, so it writes only their numbers.
  */
 final class SharedObjects {
     private final Kryo kryo;
 
-    /**
-     * Kryo writes the index in this list in place of the object. Every instance of a design builds the list in the same
-     * order, so an index means the same in every instance.
-     */
+    /** Kryo writes the index in this list, so every instance of a design builds it in the same order. */
     private final List<Object> shared = new ArrayList<>();
 
     private SharedObjects(Kryo kryo) {
         this.kryo = kryo;
     }
 
-    /**
-     * Finds the shared objects of a design that has just booted. Also registers the classes that it meets with Kryo,
-     * which then writes a small number instead of a class's name.
-     *
-     * @param fields the design's fields that will be saved
-     * @param services the kernel's objects that the design was given at boot
-     * @param classes the user's classes, whose constants the design may compare by identity
-     */
+    /** Requires a design that has just booted. Also registers classes, which Kryo then writes as small numbers. */
     static SharedObjects find(
             Kryo kryo, Object design, List<Field> fields, List<Object> services, List<Class<?>> classes) {
         List<Object> objectsAtBoot = new ArrayList<>();
@@ -62,18 +48,15 @@ final class SharedObjects {
         return result;
     }
 
-    /** Before a save, tells Kryo that it has already written the shared objects. */
     void markAsWritten() {
         shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
     }
 
-    /** Before a load, tells Kryo that it has already read the shared objects. */
     void markAsRead() {
         ReferenceResolver references = kryo.getReferenceResolver();
         shared.forEach(object -> references.setReadObject(references.nextReadId(object.getClass()), object));
     }
 
-    /** Shares every object that the static fields of a class lead to. */
     private void shareStaticConstants(Class<?> type, Object design) {
         for (Field field : ReflectedClasses.staticFields(type)) {
             ObjectGraph.walk(design, field, constant -> share(constant));
@@ -87,20 +70,13 @@ final class SharedObjects {
         }
     }
 
-    /**
-     * Whether the object is shared already, or is a value such as a number or a string, whose identity does not matter.
-     */
     private boolean isSharedOrValue(@Nullable Object object) {
         return object == null
                 || !kryo.getReferenceResolver().useReferences(object.getClass())
                 || shared.stream().anyMatch(other -> other == object);
     }
 
-    /**
-     * Whether the object is a lambda or a JDK comparator that captures only shared objects and values. A lambda that
-     * captures anything else cannot be shared: after a load, it would still refer to the originals of the copied
-     * objects.
-     */
+    /** A lambda that captures more than shared objects and values would still refer to the originals after a load. */
     private boolean isStatelessLambda(Object object) {
         Class<?> type = object.getClass();
         if (ReflectedClasses.isJdk(type)) {
@@ -112,10 +88,7 @@ final class SharedObjects {
                         .allMatch(field -> isSharedOrValue(ReflectedClasses.read(field, object)));
     }
 
-    /**
-     * Whether a JDK comparator captures only shared objects, values and stateless lambdas. Reflection cannot read its
-     * fields. So this method serialises the comparator, and looks at each object that is written.
-     */
+    /** Reflection cannot read a JDK comparator's fields, so this looks at each object that serialising it writes. */
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
         JdkInternals.serialize(comparator, parts::add);

@@ -23,18 +23,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The Kryo serializer for lambdas, loggers and the JDK's comparators, which this class calls <em>functions</em>. It is
- * used when an exhaustive search saves and loads the state of a design (the implementation under test).
- *
- * <p>A function cannot be copied. But if it has no state, it needs no copy. So a save puts the function itself into a
- * table, and writes only its key. A load looks the key up, and fails unless this process has saved that key.
- *
- * <p>Interchangeable functions must get the same key, so that equal states give equal bytes. The key is derived from
- * the function's class and from what it captures. For example, all instances of {@code slot -> slot + offset} with an
- * {@code offset} of 4 have one key. A lambda that captures a list has state, and is refused.
+ * Serializes functions: lambdas, loggers and JDK comparators. They cannot be copied, but a stateless one needs no copy.
+ * A save puts it in a table of this process, under a key derived from its class and captured values, so that equal
+ * states give equal bytes. One that captures state, such as a list, is refused.
  */
 final class StatelessFunctionSerializer extends Serializer<Object> {
-    /** A separate table of functions for each design class. */
     private static final ClassValue<Map<String, Object>> TABLES = new ClassValue<>() {
         @Override
         protected Map<String, Object> computeValue(Class<?> design) {
@@ -78,11 +71,7 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         return function;
     }
 
-    /**
-     * The key of a function, or of a value that a function has captured.
-     *
-     * @throws KryoException if the object has state
-     */
+    /** @throws KryoException if the object has state */
     private static String keyOf(@Nullable Object object) {
         if (object == null) {
             return "null";
@@ -104,7 +93,6 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
                 || Util.isWrapperClass(object.getClass());
     }
 
-    /** Describes what tells an object from the other instances of its class. */
     private static List<String> describeContents(Object object) {
         Class<?> type = object.getClass();
         if (Loggers.isLogger(type)) {
@@ -127,11 +115,7 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         return ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type);
     }
 
-    /**
-     * Describes a function of the JDK, such as the result of {@code Comparator.comparing(f).reversed()}. Reflection
-     * cannot read its fields. But Java's serialisation visits each object inside it, here {@code f}, and the serialised
-     * bytes show how those objects are nested.
-     */
+    /** Reflection cannot read a JDK function's fields, but serialisation visits its parts, and shows their nesting. */
     private static List<String> describeJdkFunction(Object function) {
         List<String> description = new ArrayList<>();
         byte[] nesting = JdkInternals.serialize(function, part -> {
@@ -143,10 +127,6 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         return description;
     }
 
-    /**
-     * Whether an object inside a serialised JDK comparator is only a wrapper around other objects. The wrappers are the
-     * serialised form of a lambda, the array of its captured values, and a nested JDK comparator.
-     */
     static boolean isJdkWrapper(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class

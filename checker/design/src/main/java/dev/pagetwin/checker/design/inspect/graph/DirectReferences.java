@@ -21,18 +21,12 @@ import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
 /**
- * Lists the objects to which one Java object refers directly. These are the edges that {@link ObjectGraph} follows.
- *
- * <p>For a map or a collection, the contents are listed, and not the internal nodes or the spare capacity. For an
- * ordinary object, the fields are listed. Reflection cannot read the fields of JDK classes, so {@link #forEach} has a
- * case for each common container of the JDK.
- *
- * <p>A <em>user's class</em> is a part of the code under test, and not of a library, pagetwin or the JDK.
+ * Lists the objects to which an object refers directly: a container's contents, or else the fields. Reflection cannot
+ * read JDK classes, so {@link #forEach} has a case for each common container.
  */
 public final class DirectReferences {
     private DirectReferences() {}
 
-    /** Gives the visitor each object to which {@code object} refers directly, with the label of the reference. */
     public static void forEach(Object object, BiConsumer<Label, @Nullable Object> visitor) {
         switch (object) {
             case Map<?, ?> map ->
@@ -97,10 +91,6 @@ public final class DirectReferences {
         fields.forEach(field -> visitor.accept(Label.ofField(field), ReflectedClasses.read(field, object)));
     }
 
-    /**
-     * If the object is a map or a collection of a class that the user has written, returns the fields that the user has
-     * declared. Returns an empty list for any other object.
-     */
     public static List<Field> userFieldsOfContainer(Object object) {
         boolean isContainer = object instanceof Map || object instanceof Collection;
         if (!isContainer || !ReflectedClasses.isUserClass(object.getClass())) {
@@ -111,12 +101,11 @@ public final class DirectReferences {
                 .toList();
     }
 
-    /** Whether the object may refer to other objects that {@link #forEach} does not list. True if in doubt. */
+    /** Whether {@link #forEach} may miss references of the object. True if in doubt. */
     public static boolean mayHideReferences(Object object) {
         boolean isContainer = object instanceof Map || object instanceof Collection;
         if (!ReflectedClasses.isJdk(object.getClass())) {
-            // For an ordinary class, forEach lists all fields. For a library's map or collection it lists only the
-            // contents. To be safe, assume that any container from outside the JDK has fields that are not listed.
+            // forEach lists only the contents of a container, so assume that one from outside the JDK hides fields.
             return isContainer;
         }
         // The fields of a JDK class cannot be read, so only a few well-known classes are trusted.

@@ -12,28 +12,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.block.HashingStrategy;
 
 /**
- * Reads and rebuilds the hash tables (hash maps and hash sets) of the Eclipse Collections library. {@code ExactKryo}
- * needs this to copy the state of the code under test. One instance stands for one class of table, such as
- * {@code IntObjectHashMap}.
- *
- * <p>A table is copied by adding its entries to an empty table. Copying it field by field would go wrong in two ways:
- *
- * <ul>
- *   <li>A copied key may have a new identity hash code, and would then be in the wrong bucket.
- *   <li>The table marks removed keys with a sentinel object, and would not recognise a copy of that sentinel.
- * </ul>
- *
- * <p>The library's bags, multimaps, bimaps and immutable collections only wrap these tables, and need no special
- * treatment.
- *
- * <p>The tables for primitive types have methods with the same names, such as {@code put}, but no common interface
- * declares these methods. So this class calls them by reflection.
+ * Copies a hash table of Eclipse Collections by its entries. Field by field, a key with a new identity hash code would
+ * be in the wrong bucket, and the sentinel for removed keys would not be recognised. Uses reflection, since the tables
+ * for primitive types have no common interface.
  */
 public final class EclipseTable {
     /**
-     * Matches the full names of the tables' classes. After the package, a name has up to three parts: the kind of
-     * table, {@code Set} or {@code Map}, and an optional suffix. Examples are {@code UnifiedMap}, {@code IntHashSet},
-     * {@code IntObjectHashMap} and {@code UnifiedSetWithHashingStrategy}.
+     * Matches {@code UnifiedMap}, {@code IntHashSet}, {@code IntObjectHashMap}, {@code UnifiedSetWithHashingStrategy}
+     * and so on.
      */
     private static final Pattern NAMES = Pattern.compile(
             "org\\.eclipse\\.collections\\.impl\\.[a-z.]+"
@@ -49,7 +35,6 @@ public final class EclipseTable {
     private final Class<?> type;
     private final boolean isMap;
 
-    /** The table's {@code put} or {@code add}. */
     private final Method insert;
 
     private EclipseTable(Class<?> type) {
@@ -62,19 +47,17 @@ public final class EclipseTable {
                 .orElseThrow();
     }
 
-    /** Returns null if the class is not a hash table of Eclipse Collections. */
     public static @Nullable EclipseTable forClass(Class<?> type) {
         return BY_CLASS.get(type).orElse(null);
     }
 
-    /** Whether the class maps objects to primitive values. */
     public static boolean mapsObjectsToPrimitives(Class<?> type) {
         return forClass(type) != null && type.getSimpleName().startsWith("Object");
     }
 
     /**
-     * Lists the entries of a table for primitive types, such as {@code IntHashSet}. Such a table implements neither
-     * {@code java.util.Map} nor {@code java.util.Set}. An element of a set becomes a key with the value null.
+     * A table for primitive types is no {@code Map} or {@code Set}. An element of a set becomes a key with the value
+     * null.
      */
     List<TableEntry> primitiveEntries(Object table) {
         List<TableEntry> entries = new ArrayList<>();
@@ -102,11 +85,7 @@ public final class EclipseTable {
         return null;
     }
 
-    /**
-     * Creates an empty table of this class.
-     *
-     * @throws IllegalStateException if the class has no suitable constructor
-     */
+    /** @throws IllegalStateException if the class has no suitable constructor */
     public Object create(@Nullable Object hashingStrategy) {
         try {
             return hashingStrategy == null
@@ -117,11 +96,7 @@ public final class EclipseTable {
         }
     }
 
-    /**
-     * Adds an entry to a table of this class.
-     *
-     * @throws IllegalStateException if the key cannot be hashed
-     */
+    /** @throws IllegalStateException if the key cannot be hashed */
     @SuppressWarnings("nullness:argument") // the tables take null
     public void add(Object table, TableEntry entry) {
         try {
@@ -135,7 +110,6 @@ public final class EclipseTable {
         }
     }
 
-    /** Calls the method named {@code getter}, which has no parameters, on {@code owner}. */
     @SuppressWarnings("nullness") // only a key or value can be null, and TableEntry allows that
     private static Object callGetter(@Nullable Object owner, String getter) {
         try {

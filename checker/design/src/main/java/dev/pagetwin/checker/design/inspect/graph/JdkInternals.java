@@ -8,18 +8,13 @@ import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 
-/**
- * Looks into objects of the JDK, such as a lock or a comparator. Reflection cannot read their fields, but Java's
- * serialisation can, and it shows every object that it writes to a hook of the stream.
- */
+/** Looks into JDK objects by serialising them, since reflection cannot read their fields. */
 public final class JdkInternals {
     private JdkInternals() {}
 
     /**
-     * Serialises an object, and returns the bytes.
+     * {@code visitor} gets each object reached. The bytes omit those that are not serialisable classes of the JDK.
      *
-     * @param visitor gets each object that the serialisation reaches. An object is left out of the returned bytes
-     *     unless it is serialisable and its class belongs to the JDK
      * @throws UncheckedIOException if the object cannot be serialised
      */
     public static byte[] serialize(Object object, Consumer<Object> visitor) {
@@ -32,7 +27,6 @@ public final class JdkInternals {
         return bytes.toByteArray();
     }
 
-    /** Shows each object to a visitor, and writes an empty string in place of an object that must be left out. */
     private static final class VisitingStream extends ObjectOutputStream {
         private final Consumer<Object> visitor;
 

@@ -30,20 +30,16 @@ public final class Loggers {
 
     private Loggers() {}
 
-    /** Whether the class belongs to a logging framework. */
     public static boolean isInFramework(String className) {
         return PACKAGES.stream().anyMatch(className::startsWith);
     }
 
-    /**
-     * Whether the class is a logger, or a marker for log messages. A subclass that the user wrote is not: it may have
-     * state.
-     */
+    /** True for loggers and markers, but not for a user's subclass, which may have state. */
     public static boolean isLogger(Class<?> type) {
         return IS_LOGGER.get(type);
     }
 
-    /** The logger's name; empty if it does not tell one. The frameworks have no common interface. */
+    /** Empty if the logger tells no name. The frameworks have no common interface. */
     public static String name(Object logger) {
         if (logger instanceof System.Logger system) {
             return system.getName();

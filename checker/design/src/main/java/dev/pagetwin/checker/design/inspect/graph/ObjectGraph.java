@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class ObjectGraph {
     private ObjectGraph() {}
 
-    /** Visits breadth first. An object is visited once for each reference to it, and its parts only once. */
+    /** Breadth first. Visits an object once for each reference to it, and its parts only once. */
     public static void walk(Object design, Field field, Consumer<Object> visitor) {
         Set<Object> opened = identitySet();
         Deque<Object> queue = new ArrayDeque<>();
@@ -39,10 +39,6 @@ public final class ObjectGraph {
         }
     }
 
-    /**
-     * Whether a walk must stop at this object. A walk stops at the design itself, at the interfaces through which the
-     * design calls the kernel (whose names end in {@code Env}), at the machine's {@code Geometry}, and at loggers.
-     */
     public static boolean isOutsideDesignState(Object object, @Nullable Object design) {
         return object == design
                 || object instanceof ArchEnv
@@ -52,13 +48,11 @@ public final class ObjectGraph {
                 || Loggers.isLogger(object.getClass());
     }
 
-    /** Whether the object is an empty {@code Optional} or an array of length 0. */
     public static boolean isEmptyPlaceholder(Object object) {
         boolean isEmptyOptional = object instanceof Optional<?> optional && optional.isEmpty();
         return isEmptyOptional || (object.getClass().isArray() && Array.getLength(object) == 0);
     }
 
-    /** Creates a set that compares objects by identity. */
     public static Set<Object> identitySet() {
         return Collections.newSetFromMap(new IdentityHashMap<>());
     }

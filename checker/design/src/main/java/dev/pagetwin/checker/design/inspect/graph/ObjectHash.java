@@ -40,8 +40,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.PrimitiveIterable;
 
 /**
- * Hashes all that an object leads to by its contents, apart from {@link Scratch} fields and what is
- * {@linkplain ObjectGraph#isOutsideDesignState no state of the design}. No identity hash code is used.
+ * Hashes all that an object leads to by contents, never by identity. Skips {@link Scratch} fields and what is outside
+ * the design's state.
  */
 public final class ObjectHash {
     /** The JDK's types that {@link #shallow} and {@link DirectReferences} read whole, or that store nothing. */
@@ -85,9 +85,8 @@ public final class ObjectHash {
     private static final int BYTES_PER_VISIT = 256;
 
     private enum Kind {
-        /** Refers to no other object. */
         LEAF,
-        /** Is read by its fields. That includes a collection that the user wrote, whose iterator may be wrong. */
+        /** Is read by its fields, as is a collection that the user wrote, whose iterator may be wrong. */
         PLAIN,
         CONTAINER,
         UNREADABLE
@@ -122,7 +121,7 @@ public final class ObjectHash {
         return new ObjectHash(design, /* isExact= */ true).walk(start);
     }
 
-    /** A hash in which order and spare capacity do not count. It is 0 for null, zeros and all that is empty. */
+    /** Ignores order and spare capacity. Gives 0 for null, zeros and all that is empty. */
     public static ObjectHash ofContents(@Nullable Object start, @Nullable Object design) {
         return new ObjectHash(design, /* isExact= */ false).walk(start);
     }
@@ -136,7 +135,6 @@ public final class ObjectHash {
         return visits;
     }
 
-    /** A class of the JDK whose contents the hash lacks, or null. */
     public @Nullable Class<?> unreadable() {
         return unreadable;
     }

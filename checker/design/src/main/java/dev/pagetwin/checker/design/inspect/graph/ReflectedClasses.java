@@ -16,12 +16,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Lists and reads the fields of classes by reflection. Also tells where a class comes from: the JDK, a third-party
- * library, or the user's design (the implementation under test).
- */
 public final class ReflectedClasses {
-    /** Caches the result of {@link #fields}. Each class's fields are sorted by name, so that their order is fixed. */
+    /** Sorted by name, so that the order is fixed. */
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
@@ -36,24 +32,18 @@ public final class ReflectedClasses {
         }
     };
 
-    /**
-     * The JDK classes from which a subclass inherits no state. Third-party libraries build their collections on these
-     * classes. {@code AbstractMap} does have fields, but they only cache views such as {@code keySet()}.
-     */
+    /** The JDK classes from which a subclass inherits no state. {@code AbstractMap}'s fields only cache views. */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
 
     private ReflectedClasses() {}
 
-    /** The instance fields of a class, including inherited fields. Fields that a JDK class declares are left out. */
+    /** The instance fields, including inherited ones, except those that a JDK class declares. */
     public static List<Field> fields(Class<?> type) {
         return FIELDS.get(type);
     }
 
-    /**
-     * The static fields that a class declares in its source, without the synthetic fields that the compiler or a
-     * coverage tool has added. Empty for a JDK class.
-     */
+    /** Omits the synthetic fields of the compiler or a coverage tool. Empty for a JDK class. */
     public static List<Field> staticFields(Class<?> type) {
         if (ReflectedClasses.isJdk(type)) {
             return List.of();
@@ -70,7 +60,6 @@ public final class ReflectedClasses {
         return STATELESS_BASES.contains(jdkBase(type));
     }
 
-    /** The class itself if it belongs to the JDK, or else its nearest superclass that does. */
     public static Class<?> jdkBase(Class<?> type) {
         return isJdk(type) ? type : jdkBase(Objects.requireNonNullElse(type.getSuperclass(), Object.class));
     }
@@ -80,7 +69,7 @@ public final class ReflectedClasses {
     }
 
     /**
-     * Reads a field. For a static field, {@code owner} may be anything.
+     * For a static field, {@code owner} may be anything.
      *
      * @throws IllegalStateException if the field is not accessible
      */
@@ -92,17 +81,14 @@ public final class ReflectedClasses {
         }
     }
 
-    /** Whether the class belongs to the JDK. Reflection cannot read the fields of such a class. */
     public static boolean isJdk(Class<?> type) {
         return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
     }
 
-    /** Whether the class belongs to a third-party library that the design uses. */
     public static boolean isLibrary(Class<?> type) {
         return ClassOrigin.loadsLibraries(type.getClassLoader());
     }
 
-    /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
     public static boolean isUserClass(Class<?> type) {
         return ClassOrigin.isInDesign(type);
     }

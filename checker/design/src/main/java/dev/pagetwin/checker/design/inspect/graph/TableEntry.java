@@ -8,7 +8,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A key and its value in a map, or an element of a set with the value null. */
 public record TableEntry(@Nullable Object key, @Nullable Object value) {
-    /** The entries of a map or set, in the order of iteration; none for any other object. */
     public static List<TableEntry> entriesOf(Object table) {
         List<TableEntry> entries = new ArrayList<>();
         EclipseTable eclipse = EclipseTable.forClass(table.getClass());
