@@ -10,9 +10,13 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.guard.ThrowSites;
+import java.io.PrintStream;
 import java.net.URLConnection;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.TimeZone;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -108,5 +112,28 @@ final class DesignWatch {
     private void printLine(String line) {
         command.err().println(Output.oneLine(line));
         command.err().flush();
+    }
+
+    /** A snapshot of the JVM's settings that a design can change, and that would affect the next version of it. */
+    private static final class JvmSettings {
+        private final Locale locale = Locale.getDefault();
+        private final Locale displayLocale = Locale.getDefault(Locale.Category.DISPLAY);
+        private final Locale formatLocale = Locale.getDefault(Locale.Category.FORMAT);
+        private final TimeZone timeZone = TimeZone.getDefault();
+        private final Properties properties =
+                (Properties) System.getProperties().clone();
+        private final PrintStream out = System.out;
+        private final PrintStream err = System.err;
+
+        void restore() {
+            Locale.setDefault(locale);
+            Locale.setDefault(Locale.Category.DISPLAY, displayLocale);
+            Locale.setDefault(Locale.Category.FORMAT, formatLocale);
+            TimeZone.setDefault(timeZone);
+            System.getProperties().keySet().retainAll(properties.keySet());
+            System.getProperties().putAll(properties);
+            System.setOut(out);
+            System.setErr(err);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.guard.GuardWriter;
 import dev.pagetwin.checker.design.lines.ClassBytes;
 import dev.pagetwin.checker.design.lines.LineCoverage;
@@ -8,7 +9,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -181,6 +184,78 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
             return GuardWriter.rewrite(code, loader, identityHashes);
         } catch (RuntimeException e) {
             throw new ClassFormatError(name + ": " + e.getMessage());
+        }
+    }
+
+    /** Defines a design's library classes. It is separate so that a loader's name tells them from the design's own. */
+    private static final class LibraryLoader extends ClassLoader {
+        static {
+            registerAsParallelCapable();
+        }
+
+        private final DesignClassLoader designLoader;
+
+        LibraryLoader(DesignClassLoader designLoader) {
+            super(ClassOrigin.LIBRARY_LOADER, designLoader);
+            this.designLoader = designLoader;
+        }
+
+        /**
+         * The design's loader does the locking, and calls {@link #define} for a library's class.
+         *
+         * @throws ClassNotFoundException if the design's loader does not find the class
+         */
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            return designLoader.loadClass(name, resolve);
+        }
+
+        Class<?> define(String name, URL file) {
+            Class<?> alreadyDefined = findLoadedClass(name);
+            if (alreadyDefined != null) {
+                return alreadyDefined;
+            }
+            byte[] original = ClassBytes.read(file);
+            byte[] guarded = DesignClassLoader.addGuards(name, original, this, /* identityHashes= */ line -> {});
+            return defineClass(name, guarded, 0, guarded.length);
+        }
+    }
+
+    /**
+     * Guesses whether a class is the design's own or a library's. It is its own if it lies in a directory, shares the
+     * first two parts of the design's package, or refers to pagetwin.
+     */
+    private static final class OwnClassDetector {
+        private static final String ORGANISATION = "^((?:[^.]+\\.){0,2}).*";
+
+        private final String designName;
+
+        private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
+
+        OwnClassDetector(String designName) {
+            this.designName = designName;
+        }
+
+        /** All classes of a package must go to the same loader, so the package's first class decides. */
+        boolean isOwn(String name, URL file) {
+            String packageWithDot = name.substring(0, name.lastIndexOf('.') + 1);
+            return ownByPackage.computeIfAbsent(
+                    packageWithDot,
+                    packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
+        }
+
+        static boolean isInDirectory(URL file) {
+            return file.getProtocol().equals("file");
+        }
+
+        private boolean beginsLikeDesign(String packageName) {
+            String organisation = designName.replaceFirst(ORGANISATION, "$1");
+            return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
+        }
+
+        /** A class file names the classes that it uses in plain text, so a search of its bytes is enough. */
+        private static boolean refersToPagetwin(URL classFile) {
+            return new String(ClassBytes.read(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
         }
     }
 }

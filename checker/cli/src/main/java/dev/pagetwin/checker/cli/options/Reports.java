@@ -13,6 +13,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.InputText;
 import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -23,6 +24,7 @@ import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.report.Itf;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -309,5 +311,41 @@ public final class Reports {
         // git bisect takes any ordinary nonzero code for a bad commit, so skip an untested one.
         boolean untested = code == ExitCode.INCONCLUSIVE || command.root().hasWriteErrors();
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
+    }
+
+    /** Forwards progress, and prints a verdict that is known early: to stderr, since stdout may be JSON. */
+    private static final class EarlyVerdictPrinter implements Progress {
+        private final ProgressReporter display;
+        private final PrintWriter err;
+
+        private boolean hasPrintedVerdict;
+
+        EarlyVerdictPrinter(ProgressReporter display, PrintWriter err) {
+            this.display = display;
+            this.err = err;
+        }
+
+        @Override
+        public void at(String activity, long done, long total) {
+            display.at(activity, done, total);
+        }
+
+        @Override
+        public void line(String text) {
+            display.line(text);
+        }
+
+        @Override
+        public void decided(String verdict) {
+            hasPrintedVerdict = true;
+            display.clear();
+            err.println(Output.oneLine(verdict));
+            err.flush();
+        }
+
+        /** If so, {@link Reports} does not report the run as interrupted. */
+        boolean hasPrintedVerdict() {
+            return hasPrintedVerdict;
+        }
     }
 }

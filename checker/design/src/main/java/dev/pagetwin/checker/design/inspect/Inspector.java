@@ -2,6 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.LineCoverage;
@@ -21,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -177,5 +180,37 @@ public final class Inspector {
                 """.formatted(type.getSimpleName(), String.join(", ", fieldsWithLeftovers))
                 .lines()
                 .toList();
+    }
+
+    /**
+     * Hashes all that a design could use as a lock: monitors, JDK locks, and field values, which may hold a lock bit.
+     * The kernel shows a hook stale page flags ({@code StaleTagFlags}) until this hash changes.
+     */
+    private static final class LockStateHash {
+        private static final int PRIME = 1_000_003;
+
+        private LockStateHash() {}
+
+        static long hash(Object design, List<Class<?>> classes) {
+            List<Object> objects = new ArrayList<>(classes);
+            objects.add(design);
+            List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
+            // A statistic is no lock, and counting must not hide the race.
+            fields.removeIf(ReflectedClasses::isScratch);
+            classes.forEach(type -> fields.addAll(ReflectedClasses.staticFields(type)));
+            fields.forEach(field -> ObjectGraph.walk(design, field, object -> objects.add(object)));
+            long hash = 0;
+            for (Object object : objects) {
+                hash = hash * PRIME + valueOf(object);
+                hash = hash * PRIME + Boolean.hashCode(Thread.holdsLock(object));
+            }
+            return hash;
+        }
+
+        /** The JDK's locks have no common method that tells their state, but each prints it. */
+        private static long valueOf(Object object) {
+            boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
+            return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);
+        }
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.Paths;
@@ -18,6 +19,8 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -330,5 +334,76 @@ public final class SourceDesign implements Design {
                             : "Without the patch it " + baseFailure.summary() + ".");
         }
         return lines;
+    }
+
+    /** Runs the user's C for the tags of resident pages, with the reference implementation's tag store for swap. */
+    private static final class PagesInC extends MteSwapTags {
+        private final SourceCompiler compiler;
+        private @MonotonicNonNull TagCalls calls;
+
+        PagesInC(SourceCompiler compiler) {
+            this.compiler = compiler;
+        }
+
+        private TagCalls calls() {
+            TagCalls tagCalls = calls;
+            if (tagCalls == null) {
+                tagCalls = new TagCalls(compiler, env());
+                calls = tagCalls;
+            }
+            return tagCalls;
+        }
+
+        @Override
+        public void copyHighpage(@PfnNo int to, @PfnNo int from) {
+            if (!calls().copyHighpageIfDefined(to, from)) {
+                super.copyHighpage(to, from);
+            }
+        }
+
+        @Override
+        public void setPte(int mm, @VpnNo int va, long newPte) {
+            if (!calls().syncTagsIfDefined(mm, va, newPte)) {
+                super.setPte(mm, va, newPte);
+            }
+        }
+    }
+
+    private static final class SourceScope implements DesignScope {
+        private final SourceCoverage coverage;
+
+        private final @Nullable InheritedFailures inheritedFailures;
+
+        SourceScope(SourceCoverage coverage, @Nullable InheritedFailures inheritedFailures) {
+            this.coverage = coverage;
+            this.inheritedFailures = inheritedFailures;
+        }
+
+        @Override
+        public List<String> notes() {
+            return coverage.report().fullNotes();
+        }
+
+        @Override
+        public List<String> minorUntestedParts() {
+            return coverage.report().shortNotes();
+        }
+
+        /** If the base has failed too, this drops all failed runs from the coverage for good: they may hide a bug. */
+        @Override
+        public List<String> untestedParts() {
+            if (inheritedFailures == null
+                    || inheritedFailures.namesOfBaseFailures().isEmpty()) {
+                return coverage.report().untestedChanges();
+            }
+            coverage.keepOnlyPassingRuns();
+            List<String> reasons = new ArrayList<>(coverage.report().untestedChanges());
+            if (!reasons.isEmpty()) {
+                reasons.add("the runs that the base fails too do not count");
+            }
+            // Failures after the base had already failed may be the patch's fault, so list them too.
+            reasons.addAll(inheritedFailures.describeUndecidedFailures());
+            return reasons;
+        }
     }
 }

@@ -10,11 +10,13 @@ import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.report.UnreachedCoverage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -227,5 +229,31 @@ final class BudgetedSearch {
 
     Throughput throughput() {
         return throughput;
+    }
+
+    /**
+     * The required operations and situations that a search has not reached yet. Operations that a chosen design makes
+     * impossible do not count.
+     */
+    private record SearchGaps(RandomSearch search, boolean checksChosenDesign) {
+        boolean hasGap() {
+            return !requiredButMissing().isEmpty()
+                    || !search.coverage().conditionsNeverMet().isEmpty();
+        }
+
+        List<Preset> presetsForMissingOperations(List<Preset> presets) {
+            List<String> missing = requiredButMissing();
+            return presets.stream()
+                    .filter(preset -> preset.isTiny() && enablesAny(preset, missing))
+                    .toList();
+        }
+
+        private List<String> requiredButMissing() {
+            return new UnreachedCoverage(search.rows(), search.coverage(), checksChosenDesign).requiredButMissing();
+        }
+
+        private static boolean enablesAny(Preset preset, List<String> operations) {
+            return !Collections.disjoint(UnreachedCoverage.operationsOf(preset.name()), operations);
+        }
     }
 }

@@ -6,15 +6,28 @@ import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.ScheduleProgress.RunCounts;
 import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.StressRun;
+import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.RunObserver;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.op.compound.LockRace;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -245,5 +258,138 @@ public final class RunSchedule {
                 stressLaps,
                 isBeforeExhaustive ? null : exhaustiveRuns.get(),
                 shortRunPlanner.sweepCount());
+    }
+
+    /** Plans the replays of seeded bugs. Steps that have exposed one faulty design are likely to expose others. */
+    private static final class BugReplayPlanner {
+        private BugReplayPlanner() {}
+
+        /** If the design uses trylocks, the steps are replayed a second time with busy locks. */
+        static PlannedRun plan(Design design, Compare compare, RunStart start) {
+            int passes = design.triesLocks() ? 2 : 1;
+            int maxSteps = passes * (start.ops.size() + RunSchedule.MAX_SHORT_STEPS);
+            return new PlannedRun(PlannedRun.Origin.REPLAY, design, compare, start.preset, maxSteps, run -> {
+                start.ops.forEach(run::take);
+                if (design.triesLocks()) {
+                    replayWithBusyLocks(run, start.ops);
+                }
+                Cleanup.appendTo(run);
+            });
+        }
+
+        private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
+            MmId first = MmId.of(0);
+            MmId survivor = run.machine().alive(first) ? first : null;
+            // The steps begin in process 0, so the cleanup must keep that process if it is still alive.
+            Cleanup.withoutRandomChoices(run).appendWithSurvivor(survivor);
+            run.withRaces((op, _) -> withFirstTrylockFailing(op));
+            ops.forEach(run::takeIfEnabled);
+        }
+
+        /** A step that saves tags must succeed, because the later steps would otherwise have nothing to test. */
+        private static Op withFirstTrylockFailing(Op op) {
+            return op instanceof Raced || op instanceof SavesTags ? op : new Raced(op, new LockRace(1));
+        }
+    }
+
+    /** Computes how many steps a random search takes if the user gives no budget. */
+    private static final class DefaultStepBudget {
+        /** Arch hooks in Java get this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+        private static final long STEPS_PER_PRESET = 1_100;
+
+        private static final long MIN_STEPS = 120_000;
+
+        /** A design in C has costlier steps. This covers one lap of stress runs. */
+        private static final long STEPS_FOR_C = 100_000;
+
+        /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
+        private static final long STEPS_FOR_CORE_MM = 600_000;
+
+        private DefaultStepBudget() {}
+
+        /** The exhaustive runs are spread over so many runs, which the default budget is sure to reach. */
+        static int spanOfExhaustiveRuns(Design design) {
+            if (design.stepCost() > 1) {
+                return 400;
+            }
+            return design.hasOnlyArchHooks() ? 1_000 : 6_000;
+        }
+
+        static long stepsForRandomRuns(Design design) {
+            boolean isWrittenInC = design.stepCost() > 1;
+            if (isWrittenInC) {
+                return STEPS_FOR_C;
+            }
+            int presets =
+                    DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
+            return design.hasOnlyArchHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
+        }
+    }
+
+    /**
+     * Plans mutants: runs that randomly vary the steps of an earlier run, their parent. Another thread or computer may
+     * have executed the parent, so a mutant first repeats it to learn its steps.
+     */
+    private record MutantPlanner(RunSchedule schedule, boolean testsRejections) {
+        /** One in so many mutants may use every operation, even if its parent was restricted to a few. */
+        private static final int WIDENED_ONE_IN = 2;
+
+        PlannedRun plan(long number, long seed) {
+            // The steps are drawn from the seed and the parent from ~seed, so that the two are independent.
+            RandomNumbers choices = RandomNumbers.of(~seed);
+            while (true) {
+                // The first replayCount() runs only replay known bugs.
+                long parentNumber = choices.nextLong(schedule.replayCount(), number);
+                // Runs have consecutive seeds.
+                long parentSeed = seed - (number - parentNumber);
+                PlannedRun parent = schedule.planRun(parentNumber, parentSeed);
+                // Only a short run of random single steps can be mutated.
+                if (parent.script() instanceof ShortScript parentScript) {
+                    return planMutantOf(parent, parentScript, choosePreset(parent, choices), seed);
+                }
+            }
+        }
+
+        private static Preset choosePreset(PlannedRun parent, RandomNumbers choices) {
+            if (choices.oneIn(WIDENED_ONE_IN)
+                    && !ModelSize.isLarge(parent.preset().bounds())) {
+                return PresetVariants.widened(parent.preset());
+            }
+            return parent.preset();
+        }
+
+        private PlannedRun planMutantOf(PlannedRun parent, ShortScript parentScript, Preset preset, long seed) {
+            Supplier<List<Op>> stepsOfParent = () -> {
+                LiveRun repetition = new LiveRun(parent.boot(RunObserver.NONE)).limitedTo(parent.maxSteps());
+                return parentScript.repeatOn(repetition);
+            };
+            ShortScript script = new ShortScript(() -> new Generator(preset), stepsOfParent, seed, testsRejections);
+            int maxSteps = parent.maxSteps() + RunSchedule.MAX_SHORT_STEPS;
+            return new PlannedRun(
+                    PlannedRun.Origin.MUTATED, schedule.design(), schedule.compare(), preset, maxSteps, script);
+        }
+    }
+
+    private record StressRunPlanner(Design design, Compare compare, StressLaps laps, CpuChooser cpuChooser) {
+        PlannedRun plan(long index, long seed) {
+            StressSize size = laps.sizeOfRun(index);
+            // The first lap keeps each preset's own CPU model, which is the strictest.
+            boolean isFirstLap = index < laps.runsPerLap();
+            Preset preset = isFirstLap ? size.preset() : onRandomCpu(size.preset(), seed);
+            Preset fittedToDesign = DesignPresets.withProfileOfDesign(preset, design);
+            return new PlannedRun(
+                    PlannedRun.Origin.STRESS,
+                    design,
+                    compare,
+                    fittedToDesign,
+                    RunSchedule.MAX_LONG_RUN_STEPS,
+                    run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
+        }
+
+        private Preset onRandomCpu(Preset preset, long seedOfSteps) {
+            // Flipping the bits gives another seed, so that the choice of the CPU is independent of the steps.
+            long seedOfCpu = ~seedOfSteps;
+            return cpuChooser.onRandomCpu(preset, RandomNumbers.of(seedOfCpu));
+        }
     }
 }
