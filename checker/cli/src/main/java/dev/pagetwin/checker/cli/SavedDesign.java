@@ -60,6 +60,7 @@ final class SavedDesign implements DesignVersions {
         return version;
     }
 
+    /** @throws BadInput until the next save, if the design does not compile or load */
     @Override
     public synchronized Design load() {
         if (error != null) {

@@ -27,8 +27,8 @@ public record Position(Design design, Compare compare, Bounds bounds, List<Op> s
     }
 
     /** The steps of a run from {@link #followedBy} that come after this position. */
-    public List<Op> addedTo(List<Op> all) {
-        return List.copyOf(all.subList(Math.min(steps.size(), all.size()), all.size()));
+    public List<Op> addedTo(List<Op> longer) {
+        return List.copyOf(longer.subList(Math.min(steps.size(), longer.size()), longer.size()));
     }
 
     SelectedPage select(String page) {

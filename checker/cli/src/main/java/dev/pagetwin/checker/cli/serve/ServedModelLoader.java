@@ -36,6 +36,7 @@ public final class ServedModelLoader {
      *
      * @param selected null for the design that a counterexample names, or else for the reference
      * @throws BadInput if the file cannot be read, or does not suit the design
+     * @throws BadLine if a step file is not text
      * @throws Unsupported if the run is too long for a page
      */
     public static ServedModel openFile(@Nullable Path file, @Nullable Design selected, Compare compare) {

@@ -23,7 +23,7 @@ final class PropertyPages {
     private final PropertyExamples examples = new PropertyExamples();
     private final Set<String> listed = new HashSet<>();
 
-    /** By the id of a seeded bug, the properties of which it is the example. */
+    /** For the id of a seeded bug, the properties of which it is the example. */
     private final Map<String, List<Link>> propertiesByBug = new LinkedHashMap<>();
 
     record Property(String name, String sentence, Example example) {}

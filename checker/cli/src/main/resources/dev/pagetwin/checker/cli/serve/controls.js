@@ -1,5 +1,5 @@
 "use strict";
-// Makes the report an editor of one step file. The server renders and edits; the file is in the address, and nowhere else.
+// Makes the report an editor of one step file. The server renders and edits. Only the address holds the file.
 (() => {
   const byId = id => document.getElementById(id);
   const line = byId("line");

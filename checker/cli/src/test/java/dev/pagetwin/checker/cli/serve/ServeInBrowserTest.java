@@ -167,9 +167,9 @@ class ServeInBrowserTest {
         reload();
         assertThat(browser.text("#h-next")).isEqualTo("Insert after line 5");
         enter("finish");
-        List<String> all = lines();
-        assertThat(all).hasSize(RUN.size() + 3).containsSubsequence(RUN);
-        assertThat(Files.readAllLines(download("#download", ".steps"))).isEqualTo(all);
+        List<String> shown = lines();
+        assertThat(shown).hasSize(RUN.size() + 3).containsSubsequence(RUN);
+        assertThat(Files.readAllLines(download("#download", ".steps"))).isEqualTo(shown);
         goBack(RUN.size() + 2);
         assertThat(browser.errors()).isEmpty();
     }

@@ -76,7 +76,7 @@ public final class StepFile {
         return file;
     }
 
-    /** Like {@link #parse}, for a file that may have no step yet. */
+    /** @throws CexException as {@link #parse} does, except for a file without steps */
     public static StepFile parseDraft(String name, byte[] bytes) throws CexException {
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> lines = new ArrayList<>();
