@@ -122,7 +122,8 @@ class CommandsTest {
         CliRun result = CliRun.of("check", "--counterexamples", files, "--out", temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.words())
-                .contains("1 file, and no search, since a file has failed", "FAIL: 1 replayed file fails")
+                .contains("FAIL: 1 replayed file fails")
+                .containsPattern("specification: \\d{1,2},\\d{3} random steps")
                 .doesNotContain("seeded", "INCONCLUSIVE");
     }
 

@@ -124,8 +124,11 @@ final class CheckRounds {
         }
 
         boolean hasFailedFile = replayer.tests().stream().anyMatch(test -> isRegression(test, replayer));
-        ShrunkFailure failure = null;
-        if (!hasFailedFile) {
+        ShrunkFailure failure;
+        if (hasFailedFile) {
+            // A file's steps are not shrunk for this bug, so one short turn may give a clearer counterexample.
+            failure = shrink(budgeted.runFirst(RunSchedule.FIRST_SHORT_RUNS));
+        } else {
             failure = isFullSelfTest ? runRounds() : shrink(budgeted.runToEnd());
         }
 

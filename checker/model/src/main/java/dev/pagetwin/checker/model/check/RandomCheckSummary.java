@@ -26,7 +26,7 @@ record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset
 
     List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
         ScopeSummary scope = CheckText.scope(report);
-        if (report.failure() != null || report.hasEndedAtAFile()) {
+        if (report.hasFailed()) {
             return scope.lines();
         }
         Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));

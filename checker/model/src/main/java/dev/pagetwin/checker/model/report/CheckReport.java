@@ -75,7 +75,7 @@ public record CheckReport(
 
     /** The worst finding. If that is an empty list of gaps, the check has passed. */
     private ModelEvidence decidingEvidence() {
-        if (failure != null || hasUnexpectedReplays()) {
+        if (hasFailed()) {
             return new Diverged(design, describeFailures());
         }
         CoreSearch coreNotPassed = core.firstNotPassed();
@@ -91,9 +91,9 @@ public record CheckReport(
         return !replayed.unexpectedResults().isEmpty();
     }
 
-    /** Whether a file has failed, and so no search has run. */
-    public boolean hasEndedAtAFile() {
-        return hasUnexpectedReplays() && coverage.steps() == 0;
+    /** Whether the search or a file has failed, which makes the gaps moot. */
+    public boolean hasFailed() {
+        return failure != null || hasUnexpectedReplays();
     }
 
     private boolean checksChosenDesign() {
@@ -239,7 +239,7 @@ public record CheckReport(
         }
 
         core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
-        if (failure == null && !hasEndedAtAFile()) {
+        if (!hasFailed()) {
             tests.add(ModelVerdicts.judge(gaps()));
         }
         return tests;

@@ -28,7 +28,7 @@ public final class CheckText {
 
     public static ScopeSummary scope(CheckReport report) {
         ScopeSummary scope = new ScopeSummary(describeTested(report));
-        if (report.failure() != null || report.hasEndedAtAFile()) {
+        if (report.hasFailed()) {
             return scope;
         }
         ReplaySummary replayed = report.replayed();
@@ -69,9 +69,6 @@ public final class CheckText {
         boolean isReference = report.design().equals(Designs.reference().name());
         String design = isReference ? ScopeSummary.describeDesign(Designs.reference()) : report.design();
         String runs = parts.isEmpty() ? "no run has ended" : String.join(", ", parts);
-        if (report.hasEndedAtAFile()) {
-            runs = Phrases.count(replayed.filesReplayed(), "file") + ", and no search, since a file has failed";
-        }
         return design + " against the specification: " + runs + "; seed " + report.seed();
     }
 
