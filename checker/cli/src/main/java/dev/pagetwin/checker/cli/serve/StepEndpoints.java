@@ -18,7 +18,6 @@ import dev.pagetwin.checker.cli.serve.PageRun.Headline;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -27,6 +26,11 @@ import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
+import dev.pagetwin.checker.model.verdict.ModelEvidence;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -125,14 +129,18 @@ final class StepEndpoints {
     }
 
     private static Headline headlineOf(Throwable e) {
-        String verdict = switch (e) {
-            case PageRun.Skipped _ -> Verdict.SKIP.toString();
-            case Unsupported _ -> Verdict.INCONCLUSIVE.toString();
-            case ReferenceBug _, UnshrunkFailure _ -> Verdict.FAIL.toString();
-            default -> Headline.ERROR;
-        };
         List<String> lines = messageOf(e).lines().toList();
-        return new Headline(verdict, lines.getFirst(), lines.subList(1, lines.size()));
+        String reason = lines.getFirst();
+        ModelEvidence evidence = switch (e) {
+            case PageRun.Skipped _ -> new Inapplicable(PageRun.FILE_NAME, reason);
+            case Unsupported _ -> new Gaps(PageRun.FILE_NAME, reason);
+            case ReferenceBug _, UnshrunkFailure _ -> new Diverged(PageRun.FILE_NAME, reason);
+            default -> null;
+        };
+        String verdict = evidence == null
+                ? Headline.ERROR
+                : ModelVerdicts.judge(evidence).verdict().toString();
+        return new Headline(verdict, reason, lines.subList(1, lines.size()));
     }
 
     private static boolean isExpected(Throwable e) {

@@ -15,9 +15,9 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
@@ -37,14 +37,14 @@ final class TracedTwin {
 
     private final Geometry geometry;
 
-    private final KernelView view;
+    private final Abstraction abstraction;
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         // Only a design that a user wrote has a tracer.
         CallTracer tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
-        view = kernel.view();
+        abstraction = new Abstraction(kernel.view(), bounds);
         twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
         checkedRun = new LiveRun(twin);
         log = tracer == null
@@ -56,8 +56,8 @@ final class TracedTwin {
         return twin;
     }
 
-    KernelView view() {
-        return view;
+    Abstraction abstraction() {
+        return abstraction;
     }
 
     @Nullable

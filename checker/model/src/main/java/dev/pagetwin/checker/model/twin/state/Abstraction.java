@@ -1,23 +1,28 @@
 package dev.pagetwin.checker.model.twin.state;
 
+import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -116,6 +121,38 @@ public final class Abstraction {
         return hiddenStateReader.read();
     }
 
+    public Map<SlotId, Integer> slotData(Machine m) {
+        Map<SlotId, Integer> data = new HashMap<>();
+        for (SlotId slot : m.bounds().slotIds()) {
+            if (m.slot(slot).state() == SlotState.IN_USE) {
+                data.put(slot, view.slotData(slot.index()));
+            }
+        }
+        return data;
+    }
+
+    /** A design that keeps tags by address or by file offset finds them only through a swap entry. */
+    public Map<SlotId, String> savedTagsAsText(Machine m) {
+        SavedTags saved = new SavedTags(new HashMap<>(), new byte[m.bounds().granules()]);
+        for (SlotId slot : m.bounds().slotIds()) {
+            saved.ask(slot, out -> view.expectedTags(/* mm= */ -1, /* va= */ -1, slot.index(), out));
+        }
+        m.mms()
+                .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
+                    if (pte instanceof Pte.Swap entry && m.slot(entry.slot()).state() == SlotState.IN_USE) {
+                        SlotId slot = entry.slot();
+                        saved.ask(slot, out -> view.expectedTags(mm.index(), va.index(), slot.index(), out));
+                    }
+                }));
+        for (Offset offset : m.bounds().offsetIds()) {
+            SlotId slot = m.file().swapped(offset);
+            if (slot != null && m.slot(slot).state() == SlotState.IN_USE) {
+                saved.ask(slot, out -> view.expectedFileTags(offset.index(), slot.index(), out));
+            }
+        }
+        return saved.bySlot();
+    }
+
     /** The specification must adopt the dirty bits that have spread within a contpte block: later steps read them. */
     public Machine withSpreadDirtyBits(Machine spec) {
         return ContpteTolerance.withSpreadDirtyBits(view, bounds, spec);
@@ -208,6 +245,15 @@ public final class Abstraction {
                 hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
             }
             return hiddenState;
+        }
+    }
+
+    /** Keeps the first tags that a query finds for each slot. */
+    private record SavedTags(Map<SlotId, String> bySlot, byte[] buffer) {
+        void ask(SlotId slot, Predicate<byte[]> query) {
+            if (!bySlot.containsKey(slot) && query.test(buffer)) {
+                bySlot.put(slot, RunLengths.ofTags(buffer));
+            }
         }
     }
 }
