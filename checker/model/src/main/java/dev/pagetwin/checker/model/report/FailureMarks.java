@@ -145,7 +145,7 @@ public final class FailureMarks {
     }
 
     /** Compares the page at an address with what the process has stored there. */
-    private List<Finding> wrongContent(MmId mm, Va va) {
+    private List<FoundAndExpected> wrongContent(MmId mm, Va va) {
         Pfn pfn = impl.alive(mm) ? impl.mm(mm).page(va) : null;
         if (pfn == null) {
             return List.of();
@@ -155,11 +155,11 @@ public final class FailureMarks {
         Key frame = TimelineKind.PAGE.of(pfn);
         if (!page.tags().equals(stored.tags())) {
             String expected = "tags " + RunLengths.ofTags(stored.tags().toString());
-            return List.of(new Finding(frame, ObjectDescriptions.tagsText(page), expected));
+            return List.of(new FoundAndExpected(frame, ObjectDescriptions.tagsText(page), expected));
         }
         return page.data() == stored.data()
                 ? List.of()
-                : List.of(new Finding(
+                : List.of(new FoundAndExpected(
                         frame, ObjectDescriptions.dataText(page.data()), ObjectDescriptions.dataText(stored.data())));
     }
 
@@ -169,7 +169,7 @@ public final class FailureMarks {
             boolean isUnused = impl.slot(slot).state() != SlotState.IN_USE;
             if (isUnused && recording.focus().isAbout(List.of(slot.symbol()))) {
                 Key buffer = TimelineKind.savedTags(slot);
-                new Finding(buffer, ObjectDescriptions.savedTagsText(impl, tags), "none").addTo(mark(buffer));
+                new FoundAndExpected(buffer, ObjectDescriptions.savedTagsText(impl, tags), "none").addTo(mark(buffer));
                 symbols.remove(slot.symbol());
             }
         });
@@ -260,10 +260,10 @@ public final class FailureMarks {
     }
 
     /** Adds the findings of one rule, of which the first is the main one. */
-    private void add(List<Finding> findings) {
+    private void add(List<FoundAndExpected> findings) {
         findings.forEach(finding -> finding.addTo(mark(finding.object())));
         if (!findings.isEmpty()) {
-            Finding main = findings.getFirst();
+            FoundAndExpected main = findings.getFirst();
             atBrokenRules.add(new Difference(main.object().name(), main.expected(), main.found()));
         }
     }

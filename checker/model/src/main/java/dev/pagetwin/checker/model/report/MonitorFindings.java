@@ -45,7 +45,7 @@ final class MonitorFindings {
      *
      * @param actor the process that has taken the step
      */
-    static List<Finding> of(Monitor monitor, Machine before, RecordedRun.StepSnapshot after, MmId actor) {
+    static List<FoundAndExpected> of(Monitor monitor, Machine before, RecordedRun.StepSnapshot after, MmId actor) {
         // A monitor names an address, but not its process. So it is run for one process at a time.
         List<MmId> processes = Stream.concat(Stream.of(actor), before.bounds().mmIds().stream())
                 .distinct()
@@ -70,7 +70,7 @@ final class MonitorFindings {
         };
     }
 
-    private List<Finding> at(String rule, List<Object> place) {
+    private List<FoundAndExpected> at(String rule, List<Object> place) {
         Object first = place.isEmpty() ? mm : place.getFirst();
         if (first instanceof Va va) {
             return rule.startsWith("ContpteBlock") ? inBlock(rule, va) : inPte(rule, va);
@@ -83,7 +83,7 @@ final class MonitorFindings {
                 : List.of();
     }
 
-    private List<Finding> inFrame(String rule, Pfn page, Object detail) {
+    private List<FoundAndExpected> inFrame(String rule, Pfn page, Object detail) {
         return switch (rule) {
             case "FlagAfterTags" ->
                 one(
@@ -106,7 +106,7 @@ final class MonitorFindings {
         };
     }
 
-    private List<Finding> inPte(String rule, Va va) {
+    private List<FoundAndExpected> inPte(String rule, Va va) {
         TimelineKind.Key pte = TimelineKind.address(mm, va);
         return switch (rule) {
             case "BreakBeforeMake" ->
@@ -121,7 +121,7 @@ final class MonitorFindings {
         };
     }
 
-    private Finding locklessRead(Va va) {
+    private FoundAndExpected locklessRead(Va va) {
         List<String> read = new ArrayList<>();
         List<String> held = new ArrayList<>();
         for (HardwareEvent event : events) {
@@ -131,7 +131,7 @@ final class MonitorFindings {
                 held.add(text(pte));
             }
         }
-        return new Finding(
+        return new FoundAndExpected(
                 TimelineKind.address(mm, va),
                 "a lockless read of " + String.join(", ", read),
                 "a value that the PTE had: "
@@ -173,7 +173,7 @@ final class MonitorFindings {
         return ContpteTimelines.range(mm, extent.getFirst(), extent.getLast());
     }
 
-    private List<Finding> inBlock(String rule, Va first) {
+    private List<FoundAndExpected> inBlock(String rule, Va first) {
         TimelineKind.Key key = ContpteTimelines.block(bounds, mm, first);
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block && block.first().equals(first)) {
@@ -196,15 +196,15 @@ final class MonitorFindings {
     }
 
     /** A finding for the block, and one for each PTE that has the bit. */
-    private List<Finding> inBrokenBlock(TimelineKind.Key key, BlockAfterStep block) {
+    private List<FoundAndExpected> inBrokenBlock(TimelineKind.Key key, BlockAfterStep block) {
         List<Va> addresses = ContpteTimelines.addressesOfBlock(bounds, block.first());
-        List<Finding> findings = new ArrayList<>();
+        List<FoundAndExpected> findings = new ArrayList<>();
         String found = ContpteTimelines.describeContBits(after, mm, addresses);
-        findings.add(new Finding(key, found, "PTE_CONT in " + bounds.contPtes() + " valid PTEs, or in none"));
+        findings.add(new FoundAndExpected(key, found, "PTE_CONT in " + bounds.contPtes() + " valid PTEs, or in none"));
         for (Va va : addresses) {
             if (after.implOnly().hasPteCont(mm, va)) {
                 String expected = "no PTE_CONT in a block that is not whole";
-                findings.add(new Finding(TimelineKind.address(mm, va), ObjectDescriptions.PTE_CONT, expected));
+                findings.add(new FoundAndExpected(TimelineKind.address(mm, va), ObjectDescriptions.PTE_CONT, expected));
             }
         }
         return findings;
@@ -224,8 +224,8 @@ final class MonitorFindings {
         return Phrases.first(MAX_NAMED, parts);
     }
 
-    private static List<Finding> one(TimelineKind.Key object, String found, String expected) {
-        return List.of(new Finding(object, found, expected));
+    private static List<FoundAndExpected> one(TimelineKind.Key object, String found, String expected) {
+        return List.of(new FoundAndExpected(object, found, expected));
     }
 
     private static boolean isContiguous(@Nullable Translation pte) {

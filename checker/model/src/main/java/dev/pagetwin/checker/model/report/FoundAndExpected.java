@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param object the object of which this is said
  */
-record Finding(TimelineKind.Key object, String found, String expected) {
+record FoundAndExpected(TimelineKind.Key object, String found, String expected) {
     /** Marks the attribute that says the same as wrong, or else adds one. */
     void addTo(List<ObjectTimeline.Attribute> attributes) {
         ObjectTimeline.Attribute wrong = new ObjectTimeline.Attribute(expected, found);
