@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.bug;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 
 /**
- * A tag store with a deliberately rare bug: it saves tag 13 in granule 2 as zero. FoundAndExpected it shows that the whole path
+ * A tag store with a deliberately rare bug: it saves tag 13 in granule 2 as zero. Finding it shows that the whole path
  * from the random search to the report works.
  */
 final class Canary extends MteSwapTags {

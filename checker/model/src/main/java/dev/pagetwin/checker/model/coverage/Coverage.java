@@ -86,7 +86,7 @@ public final class Coverage implements RunObserver, Serializable {
     public void onStep(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        // FoundAndExpected the work in progress scans the state, which is too slow on a large machine.
+        // Finding the work in progress scans the state, which is too slow on a large machine.
         boolean countsRaces =
                 !(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds());
         if (countsRaces) {
