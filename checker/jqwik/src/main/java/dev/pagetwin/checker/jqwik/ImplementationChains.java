@@ -63,6 +63,18 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
         return new ImplementationChains(designs);
     }
 
+    /**
+     * Short chains for all of these designs that begin where some design once went wrong: with the steps of a seeded
+     * bug's counterexample. Chains from boot seldom get there.
+     */
+    public static ImplementationChains inRareStates() {
+        List<Tuple2<Integer, LockstepChains>> designs = new ArrayList<>(ofOtherDesigns().weightedDesigns);
+        int weightOfOthers = designs.stream().mapToInt(Tuple2::get1).sum();
+        designs.add(Tuple.of(weightOfOthers, equalToSpec(Designs.reference())));
+        designs.forEach(design -> design.get2().startsInRareStates = true);
+        return new ImplementationChains(designs);
+    }
+
     private static LockstepChains equalToSpec(Design design) {
         LockstepChains chains = refiningSpec(design).comparing(Compare.STATE);
         chains.usesOpenings = true;

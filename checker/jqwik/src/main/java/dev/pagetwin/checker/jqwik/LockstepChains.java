@@ -108,6 +108,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** Whether some chains begin with an {@code Opening}, and try each rejected step. */
     boolean usesOpenings;
 
+    /** Whether each chain begins with the steps of a seeded bug's counterexample. */
+    boolean startsInRareStates;
+
     private LockstepChains(Design design, List<Preset> requestedPresets) {
         this.compare = Designs.defaultComparison(design);
         this.design = design;
@@ -312,6 +315,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         copy.isRestricted = isRestricted;
         copy.isBuiltIn = isBuiltIn;
         copy.usesOpenings = usesOpenings;
+        copy.startsInRareStates = startsInRareStates;
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;

@@ -6,7 +6,6 @@ import static dev.pagetwin.checker.jqwik.GoalTransformers.hasNextStep;
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.random.generate.RejectionRanks;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
@@ -37,7 +36,7 @@ import net.jqwik.api.state.Transformer;
  * then no longer possible, the specification and the implementation just reject it.
  */
 final class MmActions {
-    private static final int MAX_ACTIONS = 80;
+    static final int MAX_ACTIONS = 80;
 
     /** The name of the action that ends every chain. */
     static final String CLEANUP = "read back and free all pages";
@@ -82,7 +81,6 @@ final class MmActions {
                 .withAction(5, folioActions.swapoff())
                 .withAction(5, finishAllWork())
                 .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::cleanUp)))
-                .withMaxTransformations(MAX_ACTIONS)
                 .improveShrinkingWith(KeepLaterActions::new);
     }
 
@@ -159,13 +157,14 @@ final class MmActions {
 
     /** Tries each operation once for each reason that forbids it now. Single tries seldom meet a guard's last tests. */
     Action.Dependent<Twin> eachRejection() {
-        return twin -> drawOrSkip(
-                Optional.of(arbitraries.oneOpPerRejection(twin.machine())),
-                ops -> Transformer.mutate("try each rejected step", now -> {
-                    // Shrinking may have removed what forbade a step.
-                    LiveRun run = transformers.resume(now);
-                    ops.stream().filter(op -> op.guard(now.machine()) != null).forEach(run::take);
-                }));
+        return _ -> drawOrSkip(
+                Optional.of(MmArbitraries.uniformBetween(0, Integer.MAX_VALUE)),
+                index -> Transformer.mutate(
+                        "try each rejected step", twin -> tryEachRejection(twin, RejectionRanks.FORBIDDEN, index)));
+    }
+
+    void tryEachRejection(Twin twin, int minRank, int index) {
+        arbitraries.oneOpPerRejection(twin.machine(), minRank, index).forEach(transformers.resume(twin)::take);
     }
 
     // ---- Transformers. transformers.following(text, goal) takes the goal's steps, and shows as "text" in reports.

@@ -186,21 +186,20 @@ final class MmArbitraries {
         return m.mm(at.mm()).present(at.va()) != null;
     }
 
-    Arbitrary<List<Op>> oneOpPerRejection(Machine m) {
-        return uniformBetween(0, Integer.MAX_VALUE).map(index -> {
-            List<Op> chosen = new ArrayList<>();
-            for (Tuple2<Integer, List<Op>> group : operations.weightedGroups) {
-                Map<Rejection, List<Op>> byReason = new EnumMap<>(Rejection.class);
-                for (Op op : group.get2()) {
-                    Rejection reason = op.guard(m);
-                    if (reason != null && RejectionRanks.rank(reason) >= RejectionRanks.FORBIDDEN) {
-                        byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(op);
-                    }
+    /** {@code index} chooses among the operations that one reason forbids. */
+    List<Op> oneOpPerRejection(Machine m, int minRank, int index) {
+        List<Op> chosen = new ArrayList<>();
+        for (Tuple2<Integer, List<Op>> group : operations.weightedGroups) {
+            Map<Rejection, List<Op>> byReason = new EnumMap<>(Rejection.class);
+            for (Op op : group.get2()) {
+                Rejection reason = op.guard(m);
+                if (reason != null && RejectionRanks.rank(reason) >= minRank) {
+                    byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(op);
                 }
-                byReason.values().forEach(ops -> chosen.add(ops.get(index % ops.size())));
             }
-            return chosen;
-        });
+            byReason.values().forEach(ops -> chosen.add(ops.get(index % ops.size())));
+        }
+        return chosen;
     }
 
     /**

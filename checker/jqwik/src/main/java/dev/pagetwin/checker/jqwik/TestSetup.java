@@ -4,10 +4,12 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.random.generate.RejectionRanks;
 import dev.pagetwin.checker.model.random.suite.SizeThresholdScripts;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -15,7 +17,6 @@ import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.Shrinkable;
@@ -46,6 +48,9 @@ record TestSetup(LockstepChains settings) {
 
     private static final int PERCENT_OPENINGS = 15;
     private static final int OPENINGS_PER_LARGE_MACHINE = 10;
+
+    /** More actions would only lead away from the rare state. */
+    private static final int MAX_ACTIONS_IN_RARE_STATE = 20;
 
     /** On a large machine, each step compares much state. */
     private static final int MAX_ACTIONS_ON_LARGE_MACHINE = 25;
@@ -161,6 +166,10 @@ record TestSetup(LockstepChains settings) {
 
         @Override
         public Shrinkable<ActionChain<Twin>> next(Random random) {
+            if (settings.startsInRareStates) {
+                Arbitrary<LockstepChain> chains = chainsInRareState(RandomNumbers.of(random.nextLong()));
+                return new RerunnableChain(chains.generator(genSize).next(random));
+            }
             if (settings.usesOpenings && random.nextInt(100) < PERCENT_OPENINGS) {
                 Opening opening = anyOpening(RandomNumbers.of(random.nextLong()));
                 if (settings.design.skipReason(opening.preset().bounds()) == null) {
@@ -176,7 +185,7 @@ record TestSetup(LockstepChains settings) {
                     : MachineArbitraries.variants(preset, settings.design);
             Preset variant = variants.generator(genSize).next(random).value();
             Arbitrary<LockstepChain> chains =
-                    chainsOn(variant, isWide, actionsFor(preset, variant), /* opening= */ List.of());
+                    chainsOn(variant, isWide, actionsFor(preset, variant), MmActions.MAX_ACTIONS, _ -> {});
             return new RerunnableChain(chains.generator(genSize).next(random));
         }
 
@@ -195,7 +204,36 @@ record TestSetup(LockstepChains settings) {
                     : bounds.withSizes(bounds.mms(), VAS_OF_STEPS_AFTER_OPENING, bounds.slots());
             // To draw a range, RangeActions looks at every address.
             boolean isWide = bounds.vas() < Va.MAX;
-            return chainsOn(variant, isWide, actionsFor(variant.withBounds(ofSteps), variant), opening.ops());
+            MmActions actions = actionsFor(variant.withBounds(ofSteps), variant);
+            int maxActions = ModelSize.isLarge(bounds) ? MAX_ACTIONS_ON_LARGE_MACHINE : MmActions.MAX_ACTIONS;
+            return chainsOn(
+                    variant, isWide, actions, maxActions, twin -> opening.ops().forEach(new LiveRun(twin)::take));
+        }
+
+        /** Half of these chains leave out the last steps, so that their actions race with an unfinished call. */
+        private Arbitrary<LockstepChain> chainsInRareState(RandomNumbers random) {
+            SeededBugRun bugRun = random.pick(SeededBugRun.committed().stream()
+                    .filter(run -> isSmallAndSupported(run.preset().bounds()))
+                    .toList());
+            Preset preset = DesignPresets.withProfileOfDesign(bugRun.preset(), settings.design);
+            Preset variant = random.nextBoolean() ? preset : PresetVariants.widened(preset);
+            int length = bugRun.ops().size();
+            int leftOut = random.nextBoolean() ? 0 : random.nextInt(length / 2 + 1);
+            int index = random.nextInt(Integer.MAX_VALUE);
+            MmActions actions = actionsFor(variant, variant);
+            return chainsOn(
+                    variant,
+                    /* isWide= */ false,
+                    actions,
+                    MAX_ACTIONS_IN_RARE_STATE,
+                    twin -> {
+                        bugRun.ops().subList(0, length - leftOut).forEach(new LiveRun(twin)::take);
+                        actions.tryEachRejection(twin, RejectionRanks.MISSING_OBJECT, index);
+                    });
+        }
+
+        private boolean isSmallAndSupported(Bounds bounds) {
+            return !ModelSize.isLarge(bounds) && settings.design.skipReason(bounds) == null;
         }
 
         private MmActions actionsFor(Preset preset, Preset variant) {
@@ -204,13 +242,15 @@ record TestSetup(LockstepChains settings) {
             return new MmActions(preset.withBounds(variant.bounds()), steps, settings.allowed, settings.maxSteps);
         }
 
-        private Arbitrary<LockstepChain> chainsOn(Preset variant, boolean isWide, MmActions actions, List<Op> opening) {
+        private Arbitrary<LockstepChain> chainsOn(
+                Preset variant, boolean isWide, MmActions actions, int maxActions, Consumer<Twin> opening) {
             RunsOfChain runs = new RunsOfChain(variant, statistics);
             ActionChainArbitrary<Twin> chains = actions.chains(() -> {
-                Twin twin = runs.start();
-                opening.forEach(new LiveRun(twin)::take);
-                return twin;
-            });
+                        Twin twin = runs.start();
+                        opening.accept(twin);
+                        return twin;
+                    })
+                    .withMaxTransformations(maxActions);
             if (isWide) {
                 chains = actions.withCallsOnRanges(chains);
             }
@@ -219,9 +259,6 @@ record TestSetup(LockstepChains settings) {
             }
             if (settings.usesOpenings) {
                 chains = chains.withAction(EACH_REJECTION_WEIGHT, actions.eachRejection());
-            }
-            if (!opening.isEmpty() && ModelSize.isLarge(variant.bounds())) {
-                chains = chains.withMaxTransformations(MAX_ACTIONS_ON_LARGE_MACHINE);
             }
             if (settings.design.triesLocks()) {
                 chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());

@@ -33,6 +33,11 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
+    @Property
+    void allDesignsFollowItInRareStates(@ForAll("rareStates") ActionChain<Twin> chain) {
+        Watchdog.watch(chain::run);
+    }
+
     @Property(seed = "102")
     @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
             mmap mm=A va=v0 len=1 prot=rw mte=yes
@@ -73,6 +78,11 @@ class ImplementationTest {
     @Provide
     Arbitrary<ActionChain<Twin>> otherDesigns() {
         return ImplementationChains.ofOtherDesigns();
+    }
+
+    @Provide
+    Arbitrary<ActionChain<Twin>> rareStates() {
+        return ImplementationChains.inRareStates();
     }
 
     @Provide

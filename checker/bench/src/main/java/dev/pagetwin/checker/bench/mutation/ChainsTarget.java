@@ -39,7 +39,8 @@ final class ChainsTarget implements MutationTarget {
                 group(
                         "the other designs' chains",
                         ImplementationChains.ofOtherDesigns(),
-                        ImplementationChains.TRIES_OF_OTHER_DESIGNS));
+                        ImplementationChains.TRIES_OF_OTHER_DESIGNS),
+                group("the chains in rare states", ImplementationChains.inRareStates(), DEFAULT_TRIES));
     }
 
     private static Group group(String name, Arbitrary<ActionChain<Twin>> chains, int testCount) {

@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class RejectionRanks {
     /** The rank of a step whose process, page, slot or other object is missing or of the wrong kind. */
-    private static final int MISSING_OBJECT = 1;
+    public static final int MISSING_OBJECT = 1;
 
     /** The step's objects exist, but do not permit it. A held mmap lock or folio lock has only this rank. */
     public static final int FORBIDDEN = 2;
