@@ -192,6 +192,11 @@ public final class LiveRun {
         return op.guard(machine()) == null;
     }
 
+    /** Whether the specification accepts the step now, and the run {@link #allows} it. */
+    public boolean canTake(Op op) {
+        return isEnabled(op) && allows(op);
+    }
+
     /** Returns false if a step does not succeed or the run ends first. */
     public boolean takeStepsOf(Goal goal) {
         while (!isOver()) {

@@ -93,11 +93,11 @@ public final class ActivityRun {
         // folio.
         boolean hasLargeFolio = bounds.order() > 0;
         boolean startsUntagged = hasLargeFolio ? random.oneIn(2) : random.oneIn(8);
-        run.take(activities.processActivities().mmap(firstProcess, /* mte= */ !startsUntagged));
+        run.take(activities.mmap(firstProcess, /* mte= */ !startsUntagged));
         for (Va va : bounds.vaIds().subList(0, activities.rangePages())) {
             if (random.nextBoolean()) {
-                run.takeStepsOf(activities.processActivities().write(firstProcess, va));
-                run.takeStepsOf(activities.processActivities().enableTags(firstProcess, va));
+                run.takeStepsOf(activities.write(firstProcess, va));
+                run.takeStepsOf(activities.enableTags(firstProcess, va));
             }
         }
         for (int i = 0; i < ACTIVITIES_PER_RUN && !run.isOver(); i++) {
@@ -187,7 +187,6 @@ public final class ActivityRun {
         boolean failsRandomAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
         Op.Alloc failure = failsRandomAllocation ? RandomGoals.SaveFailures.draw(bounds, random) : Op.Alloc.FAILS;
         Op failingStep = save.withTagalloc(failure);
-        boolean specificationAccepts = failingStep.guard(run.machine()) == null;
-        return specificationAccepts && run.allows(failingStep) ? failingStep : op;
+        return run.canTake(failingStep) ? failingStep : op;
     }
 }

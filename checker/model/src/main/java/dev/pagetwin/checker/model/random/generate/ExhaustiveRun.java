@@ -8,6 +8,10 @@ import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
 public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, MovedFolios {
+    // Intervals for LiveRun.compareEvery().
+    int EACH_STEP = 1;
+    int NEVER = Integer.MAX_VALUE;
+
     /** A design that needs contpte gets only the runs that move folios. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));

@@ -25,9 +25,6 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
 
-    private static final int EACH_STEP = 1;
-    private static final int NEVER = Integer.MAX_VALUE;
-
     /** A save that allocates more often does so in a loop, whose further rounds would test nothing new. */
     private static final int MAX_ALLOCATIONS_PER_PAGE = 8;
 
@@ -96,16 +93,15 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     /** Returns the most allocations that one save has tried, or 0 if the run cannot go on. */
     private int runCase(LiveRun run, int taggedPageMask, boolean savedBefore, Op.Alloc allocationFailure) {
-        // Stop if the previous case has failed, or has left calls, pages or slots behind.
-        if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
+        Cleanup cleanup = Cleanup.withoutRandomChoices(run);
+        if (!cleanup.isReadyForNextCase()) {
             return 0;
         }
         Activities activities = new Activities(preset.bounds());
-        Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         // Comparing whole states is slow, so do it only during the swap-out.
         run.compareEvery(NEVER);
-        run.takeIfEnabled(activities.processActivities().mmap(MM, /* mte= */ false));
-        run.takeStepsOf(activities.processActivities().write(MM, START));
+        run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
+        run.takeStepsOf(activities.write(MM, START));
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
             // Save the tags once while the folio stays in memory, and then change them.
@@ -124,8 +120,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         for (int page = 0; page < pages(); page++) {
             boolean isTagged = (taggedPageMask & (1 << page)) != 0;
             if (isTagged) {
-                run.takeStepsOf(activities.processActivities().enableTags(MM, START.plus(page)));
-                run.takeStepsOf(activities.processActivities().write(MM, START.plus(page)));
+                run.takeStepsOf(activities.enableTags(MM, START.plus(page)));
+                run.takeStepsOf(activities.write(MM, START.plus(page)));
             }
         }
     }
@@ -136,7 +132,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         boolean lastStepSucceeded = true;
         for (Op op = reclaim.next(run.machine()); op != null && lastStepSucceeded; op = reclaim.next(run.machine())) {
             Op failingSave = op instanceof SavesTags save ? save.withTagalloc(allocationFailure) : null;
-            if (failingSave != null && canTake(run, failingSave)) {
+            if (failingSave != null && run.canTake(failingSave)) {
                 lastStepSucceeded = run.take(failingSave);
                 allocations = Math.max(allocations, run.twin().implementation().allocationsOfLastStep());
             } else {
@@ -144,10 +140,5 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
             }
         }
         return allocations;
-    }
-
-    private static boolean canTake(LiveRun run, Op op) {
-        boolean specificationAccepts = op.guard(run.machine()) == null;
-        return specificationAccepts && run.allows(op);
     }
 }

@@ -30,9 +30,6 @@ record InterruptedRun(
         implements ExhaustiveRun {
     static final MmId FIRST_MM = MmId.of(0);
 
-    private static final int EACH_STEP = 1;
-    private static final int NEVER = Integer.MAX_VALUE;
-
     /** Activities that can reuse what the first interruption has freed, or change what it has mapped. */
     private static final Set<Kind> SECOND_INTERRUPTIONS =
             Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
@@ -93,8 +90,7 @@ record InterruptedRun(
             // The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
             cleanup.appendWithSurvivor(/* survivor= */ FIRST_MM);
-            // The next case needs an empty machine, so stop if the cleanup has left anything over.
-            if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
+            if (!cleanup.isReadyForNextCase()) {
                 return;
             }
         }

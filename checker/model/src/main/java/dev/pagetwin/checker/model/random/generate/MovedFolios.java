@@ -31,10 +31,11 @@ record MovedFolios(Preset preset, List<Opening> openings) implements ExhaustiveR
 
     @Override
     public void run(LiveRun run) {
+        Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         for (Opening opening : openings) {
             opening.ops().forEach(run::takeIfEnabled);
-            Cleanup.withoutRandomChoices(run).appendWithSurvivor(MmId.of(0));
-            if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
+            cleanup.appendWithSurvivor(MmId.of(0));
+            if (!cleanup.isReadyForNextCase()) {
                 return;
             }
         }

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import static dev.pagetwin.checker.model.random.generate.StressRange.alignDown;
+import static dev.pagetwin.spec.op.swap.Willneed.slotAt;
+
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -62,11 +64,6 @@ final class Neighbourhood {
         return near;
     }
 
-    /** {@code alignment} must be a power of two. */
-    private static int alignDown(int value, int alignment) {
-        return value & -alignment;
-    }
-
     private void add(Machine m, Va va) {
         addresses.add(va);
         for (MmId mm : m.mms().keys()) {
@@ -74,7 +71,7 @@ final class Neighbourhood {
             if (page != null) {
                 frames.add(m.head(page));
             }
-            SlotId slot = KernelGoals.slotAt(m, mm, va);
+            SlotId slot = slotAt(m, mm, va);
             if (slot != null) {
                 slots.add(slot);
             }

@@ -58,7 +58,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
 
     private Start mapAndWrite() {
         Tagging tagging = situation.tagging();
-        Op mmap = activities.processActivities().mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
+        Op mmap = activities.mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
         Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
         Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
         if (tagging.hasNeighbour()) {
@@ -80,11 +80,10 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
     }
 
     private Start populate(Start start, Va va, boolean needsTags) {
-        ProcessActivities process = activities.processActivities();
-        Start written = start.then(process.write(FIRST_MM, va));
+        Start written = start.then(activities.write(FIRST_MM, va));
         if (needsTags && !mmapEnablesTags()) {
             // The first write could only store data. Write again, to store a tag.
-            return written.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
+            return written.then(activities.enableTags(FIRST_MM, va)).then(activities.write(FIRST_MM, va));
         }
         return written;
     }
@@ -107,18 +106,17 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
     /** Returns null if the folio's last page cannot be pinned in that state. */
     private @Nullable Start addObstacle(Start start) {
         Obstacle obstacle = situation.obstacle();
-        ProcessActivities process = activities.processActivities();
         Va va = lastPageOfFolio();
         Start result = start;
         if (obstacle.hasPin()) {
-            result = start.then(process.pin(FIRST_MM, va));
+            result = start.then(activities.pin(FIRST_MM, va));
             boolean hasPinFailed = result.state().equals(start.state());
             if (hasPinFailed) {
                 return null;
             }
         }
         if (obstacle.hasProtNone()) {
-            result = result.then(process.forbidAccess(result.state(), FIRST_MM, va));
+            result = result.then(activities.forbidAccess(result.state(), FIRST_MM, va));
         }
         return result;
     }

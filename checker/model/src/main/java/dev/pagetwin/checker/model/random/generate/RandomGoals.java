@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import static dev.pagetwin.spec.op.swap.Willneed.slotAt;
+
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.checker.model.twin.cleanup.Placement;
@@ -117,6 +119,10 @@ final class RandomGoals extends KernelGoals {
         return m.mm(mm).vmas().at(va).mte();
     }
 
+    private Goal wholeCall(Op first) {
+        return goalOfOneStep(first).then(finishAllWork());
+    }
+
     // ---- what a program does
 
     private Goal readOrWrite(MmId mm, Va va) {
@@ -140,19 +146,14 @@ final class RandomGoals extends KernelGoals {
     }
 
     private Goal enableTags(MmId mm, Va start, int pages) {
-        return goalOfOneStep(new Mprotect(mm, start, pages, Prot.RW, /* mte= */ true))
-                .then(finishAllWork());
+        return wholeCall(new Mprotect(mm, start, pages, Prot.RW, /* mte= */ true));
     }
 
     /** Random single steps would nearly always split the PMD mapping before the write that reuses the huge page. */
     private Goal reuseHugePageAfterFork(Machine m, MmId mm, Va va) {
         MmId child = MmId.of((mm.index() + 1) % m.bounds().mms());
         Va startOfHugePage = m.mm(mm).pagesAt(va).get(0);
-        return goalOfOneStep(new Fork(mm, child))
-                .then(finishAllWork())
-                .then(goalOfOneStep(new Exit(child)))
-                .then(finishAllWork())
-                .then(write(mm, startOfHugePage));
+        return wholeCall(new Fork(mm, child)).then(wholeCall(new Exit(child))).then(write(mm, startOfHugePage));
     }
 
     /**
@@ -190,9 +191,7 @@ final class RandomGoals extends KernelGoals {
         // An uneven split halves the folio, and then again only the half with the head page, down to the new order.
         boolean uneven = order > 2 && random.oneIn(3);
         // "busy" would make the split fail, as if another task held a reference to the folio.
-        return unmapForMigration(head)
-                .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
-                .then(finishAllWork());
+        return unmapForMigration(head).then(wholeCall(new Split(head, /* busy= */ false, newOrder, uneven)));
     }
 
     // ---- the kernel's choices: KernelGoals calls these methods, which answer at random
@@ -222,11 +221,6 @@ final class RandomGoals extends KernelGoals {
         Region region = random.pick(m.bounds().regions());
         Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
         return firstPossible(m, new Fault(mm, va, write, storageFrame));
-    }
-
-    private @Nullable Op largeFault(Machine m, MmId mm, Va va, int order) {
-        Va folioStart = Va.of(va.index() - va.index() % (1 << order));
-        return withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
     }
 
     /** The storage may hold data that must be migrated away. Either the allocation or the first access waits. */
