@@ -62,7 +62,7 @@ final class ListCommand extends Command {
         }
         Catalog catalog = switch (list) {
             case "designs" -> ModelCatalogs.designs();
-            case "features" -> PresetLists.features(word);
+            case "features" -> ModelCatalogs.features(word);
             case "presets" -> presetCatalog();
             case "bugs" -> ModelCatalogs.bugs();
             case "ops" -> {
@@ -80,7 +80,7 @@ final class ListCommand extends Command {
 
     private Catalog presetCatalog() {
         if (word.isEmpty()) {
-            return PresetLists.families();
+            return ModelCatalogs.families();
         }
         boolean namesFamily = !Presets.members(word).isEmpty();
         return ModelCatalogs.presets(

@@ -10,9 +10,11 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.check.StepFileOutcome;
@@ -20,6 +22,8 @@ import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.CexJson;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.ReplayCommands;
@@ -34,26 +38,33 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Displays a counterexample or a step file, for {@code pagetwin show} and {@code pagetwin linux show}. */
+/**
+ * Displays a counterexample or a step file, for {@code pagetwin show} and {@code pagetwin linux show}. It prints text
+ * only if neither JSON nor a file is asked for.
+ */
 public final class StepShow {
     /** A passing run is printed in the syntax of a step file. */
     private static final String COMMENT = "# ";
 
     private final Command command;
-    private final ShowOutput output;
+    private final @Nullable Path html;
+    private final @Nullable Path itf;
+    private final boolean json;
 
     /** @throws BadInput if an output is not writable */
     public StepShow(Command command, @Nullable Path html, @Nullable Path itf, boolean json) {
         Output.checkWritableFile("--html", html);
         Output.checkWritableFile("--itf", itf);
         this.command = command;
-        this.output = new ShowOutput(command, html, itf, json);
+        this.html = html;
+        this.itf = itf;
+        this.json = json;
     }
 
     /** False if the output comes straight from the file. The caller should then reject {@code --design}. */
     public boolean willRunSteps(CexFiles.Input input) {
-        boolean printsFullText = !output.json() && !command.isQuiet();
-        return StepFileRunner.isStepFile(input) || output.writesFiles() || printsFullText;
+        boolean printsFullText = !json && !command.isQuiet();
+        return StepFileRunner.isStepFile(input) || writesFiles() || printsFullText;
     }
 
     /**
@@ -68,7 +79,7 @@ public final class StepShow {
         ServedModelLoader.rejectKernelTests(input);
         if (StepFileRunner.isStepFile(input)) {
             showStepFile(input, replayArgument, selected == null ? Designs.reference() : selected, compare);
-        } else if (output.json() && !output.writesFiles()) {
+        } else if (json && !writesFiles()) {
             command.printJson(CexJson.of(input.parseSteps().counterexample()));
         } else {
             showCounterexample(input.parseSteps(), replayArgument, selected);
@@ -85,14 +96,14 @@ public final class StepShow {
         command.rejectOptions(/* mode= */ "in show, since the file says how it was judged", "--strict");
         Design design = DesignTarget.designToRun(file.counterexample(), selected);
         String replayCommand = ReplayCommands.forCexFile(file.counterexample(), design, replayArgument);
-        new CexShow(output, file, design).show(replayCommand);
+        new CexShow(file, design).show(replayCommand);
     }
 
     /** A divergence is shown with all its steps, not shrunk. */
     private void showStepFile(CexFiles.Input input, String replayArgument, Design design, Compare compare) {
         switch (StepFileOutcome.of(input, design, compare)) {
             case StepFileOutcome.Skipped(TestResult result) -> {
-                if (output.json() || output.writesFiles()) {
+                if (json || writesFiles()) {
                     throw new BadInput(input.name() + ": " + result.text());
                 }
                 printComment(result.text());
@@ -102,8 +113,8 @@ public final class StepShow {
                                 design, compare, /* bug= */ null, diverged.bounds(), diverged.run())
                         .withSource("hand-written steps");
                 String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
-                new CexShow(output, new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
-                if (!output.json()) {
+                new CexShow(new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
+                if (!json) {
                     printComment(FailureResults.resultWithoutFile(cex).text());
                 }
             }
@@ -112,7 +123,7 @@ public final class StepShow {
     }
 
     private void showAgreedRun(String fileName, StepFileOutcome.Agreed agreed, Design design, Compare compare) {
-        if (output.json()) {
+        if (json) {
             throw new BadInput(
                     "--json: the steps of " + fileName
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
@@ -122,7 +133,7 @@ public final class StepShow {
         String title = verdict == Verdict.PASS
                 ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
                 : reasons.getFirst().text();
-        if (output.writesFiles()) {
+        if (writesFiles()) {
             writeFiles(fileName, title, agreed.bounds(), design, compare, agreed.run());
         } else if (!command.isQuiet()) {
             command.print(agreed.taken().transcript().lines().toList());
@@ -143,18 +154,100 @@ public final class StepShow {
         }
         RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
         List<Counterexample.Step> steps = Counterexample.stepsOf(run);
-        output.writeIfRequested(
-                output.html(),
+        writeIfRequested(
+                html,
                 () -> CexPage.ofPassing(title, /* preset= */ "by-hand", steps, recording, design)
                         .html());
-        output.writeIfRequested(output.itf(), () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
+        writeIfRequested(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
 
     private void printComment(String text) {
         command.out().println(COMMENT + Output.oneLine(text));
     }
 
+    private boolean writesFiles() {
+        return html != null || itf != null;
+    }
+
     public void writeIfRequested(@Nullable Path target, Supplier<String> text) {
-        output.writeIfRequested(target, text);
+        if (target != null) {
+            Output.write(target, text.get());
+            if (!json && !command.isQuiet()) {
+                command.out().println("written to " + target);
+            }
+        }
+    }
+
+    /**
+     * Displays a counterexample. The file holds no states, so the steps are replayed on the design, or on the reference
+     * if the design is not available.
+     */
+    private final class CexShow {
+        private final CexFile file;
+        private final Counterexample cex;
+
+        private final @Nullable Design design;
+
+        CexShow(CexFile file, @Nullable Design design) {
+            this.file = file;
+            this.cex = file.counterexample();
+            this.design = design;
+        }
+
+        void show(String replayCommand) {
+            if (itf != null) {
+                CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLargeToExport(cex));
+            }
+            RecordedRun recording = replay();
+            Counterexample replayed = cex.withThrowSiteOf(recording.divergence());
+            writeIfRequested(
+                    html,
+                    () -> CexPage.ofFailure(replayed, recording, design, replayCommand)
+                            .html());
+            writeIfRequested(itf, () -> Json.text(Itf.of(cex, withAllStates(recording))) + "\n");
+            if (json) {
+                command.printJson(CexJson.of(cex));
+            } else if (!writesFiles()) {
+                printText(replayed, recording);
+            }
+        }
+
+        private RecordedRun replay() {
+            if (design == null) {
+                return FailureResults.recordOnReference(cex);
+            }
+            RecordedRun recording = RecordedRun.of(cex, design);
+            // Run the steps again, so that the user sees what the design itself prints.
+            Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
+            return recording;
+        }
+
+        /** The given recording may hold only the end of a long run. */
+        private RecordedRun withAllStates(RecordedRun recording) {
+            if (recording.firstRecordedStep() == 0) {
+                return recording;
+            }
+            if (design != null) {
+                return RecordedRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+            }
+            return RecordedRun.of(cex.bounds(), Designs.reference(), cex.compare(), cex.ops())
+                    .withDivergence(cex.divergence());
+        }
+
+        private void printText(Counterexample replayed, RecordedRun recording) {
+            if (design != null && recording.divergence() == null) {
+                command.out().println("These steps no longer fail. The file has recorded:");
+            }
+            if (command.isQuiet()) {
+                command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(replayed)));
+                return;
+            }
+            command.print(CexText.lines(replayed, recording, command.colours()));
+            if (design == null) {
+                command.out().println();
+                command.print(
+                        Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
+            }
+        }
     }
 }

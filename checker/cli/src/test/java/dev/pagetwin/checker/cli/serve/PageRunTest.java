@@ -64,7 +64,7 @@ class PageRunTest {
         for (OpKind kind : Ops.KINDS) {
             Op op = kind.make(
                     kind.args().stream().map(arg -> arg.domain(bounds).get(0)).toList());
-            assertThat(StepActors.ofStep(op)).isNotEmpty();
+            assertThat(NextSteps.StepActors.ofStep(op)).isNotEmpty();
         }
     }
 

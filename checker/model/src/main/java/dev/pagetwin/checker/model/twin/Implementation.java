@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.BusyLock;
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.twin.state.EventLog;
@@ -12,6 +15,7 @@ import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.bulk.FastLoop;
+import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -19,6 +23,9 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.LockRace;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -48,7 +55,8 @@ public final class Implementation {
 
     private final EventLog log;
 
-    private final KernelStepRunner stepRunner;
+    private final BulkCalls bulkCalls;
+    private boolean raceOverlapped;
 
     private List<HardwareEvent> events = List.of();
 
@@ -67,7 +75,7 @@ public final class Implementation {
         this.expectedCounts = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.log = new EventLog(bounds, kernel.geometry(), rawPtes);
-        this.stepRunner = new KernelStepRunner(kernel, bounds, log, ownProperties);
+        this.bulkCalls = new BulkCalls(kernel);
         kernel.setListener(log);
     }
 
@@ -77,15 +85,51 @@ public final class Implementation {
     public Result run(Op op) {
         events = List.of();
         log.stepListener.stepBegins();
-        long resultCode =
-                op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
+        long resultCode = op instanceof Bulk bulk ? runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
         log.stepListener.stepEnds();
         return decode(resultCode);
     }
 
-    /** Returns the {@code ResultCode}. Cheaper than {@link #run}, because the hardware events are not decoded. */
+    /**
+     * Runs any step but a bulk call, and returns the {@code ResultCode}. Cheaper than {@link #run}, because the
+     * hardware events are not decoded.
+     */
     long runWithoutDecoding(Binding binding, Op op) {
-        return stepRunner.run(binding, op);
+        StepGuard lockGuard = ownProperties.lockGuard();
+        return lockGuard == null ? runWithRace(binding, op) : lockGuard.runGuarded(() -> runWithRace(binding, op));
+    }
+
+    private long runWithRace(Binding binding, Op op) {
+        log.clear();
+        if (!(op instanceof Raced raced)) {
+            return binding.callWithHangDetection(kernel, op);
+        }
+        if (raced.race() instanceof LockRace busy) {
+            return BusyLock.runStepWithRace(busy, log.stepListener, () -> binding.callWithHangDetection(kernel, op));
+        }
+        PteRace race = (PteRace) raced.race();
+        OtherCpu otherCpu =
+                kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
+        HangDetector.resetBudget(kernel.geometry());
+        long resultCode = otherCpu.raceWith(() -> binding.callWithHangDetection(kernel, op));
+        raceOverlapped = otherCpu.overlapped();
+        return resultCode;
+    }
+
+    /**
+     * The kernel uses its fast loops only if nobody listens to its events, so the log is detached. No check is lost,
+     * because the monitors apply only to single operations.
+     */
+    private long runBulk(Bulk call) {
+        // With dynamic tag storage there are no fast loops, and the log needs the events to track dirty cache lines.
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        kernel.setListener(hasDynamicTagStorage ? log : null);
+        try {
+            return bulkCalls.run(call);
+        } finally {
+            kernel.setListener(log);
+            log.clear();
+        }
     }
 
     Result decode(long resultCode) {
@@ -247,6 +291,6 @@ public final class Implementation {
 
     /** False if the last race's moment never came, such as the second write to a PTE that was written once. */
     public boolean raceOverlapped() {
-        return stepRunner.raceOverlapped();
+        return raceOverlapped;
     }
 }

@@ -15,8 +15,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Chooses the smallest machine that holds everything that a {@link StepFile}'s steps name or allocate. */
 final class InferredBounds {
@@ -246,5 +248,51 @@ final class InferredBounds {
     private void roundUp(MachineSize size, int unit, int max) {
         int units = Math.ceilDiv(sizeOrOne(size), unit);
         sizes.put(size, Math.min(units, max / unit) * unit);
+    }
+
+    private enum MachineSize {
+        MMS,
+        /** The number of virtual pages of each process. */
+        VAS,
+        PAGES,
+        SLOTS,
+        DEVICES,
+        GRANULES,
+        /** The number of pages in the shmem file. */
+        OFFSETS,
+        /** The number of distinct values of a tag. */
+        TAGS,
+        /** The number of distinct values of a page's data. */
+        DATA,
+        ORDER,
+        /** The number of PTEs in a contpte block. */
+        CONT;
+
+        String key() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        /** The size that limits an argument's values, or null. */
+        static @Nullable MachineSize limiting(OpKind.Arg arg) {
+            return switch (arg.name()) {
+                case "mm", "child" -> MMS;
+                case "off" -> OFFSETS;
+                case "slot" -> SLOTS;
+                case "device" -> DEVICES;
+                case "granule" -> GRANULES;
+                case "tag" -> TAGS;
+                case "data" -> DATA;
+                case "order" -> ORDER;
+                default -> limitingType(arg.type());
+            };
+        }
+
+        /** Arguments that are frames or addresses have various names, so they are recognised by their type. */
+        private static @Nullable MachineSize limitingType(Class<?> argumentType) {
+            if (argumentType == Pfn.class) {
+                return PAGES;
+            }
+            return argumentType == Va.class ? VAS : null;
+        }
     }
 }

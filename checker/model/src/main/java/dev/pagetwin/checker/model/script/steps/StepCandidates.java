@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.RaceReader;
+import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -16,6 +17,7 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -156,5 +158,54 @@ public final class StepCandidates {
     private Op candidate(int index) {
         Op op = combinations.operation(index);
         return race == null ? op : new Raced(op, race);
+    }
+
+    /**
+     * Numbers the ways to fill in an operation's arguments, the last varying fastest. The folio order varies slowest,
+     * so that all frames are tried for a large folio before a smaller one.
+     */
+    private static final class ArgumentCombinations {
+        private final OpKind kind;
+
+        private final List<List<@Nullable Object>> valuesByArgument;
+
+        private final List<Integer> fastestFirst = new ArrayList<>();
+
+        ArgumentCombinations(OpKind kind, List<List<@Nullable Object>> valuesByArgument) {
+            this.kind = kind;
+            this.valuesByArgument = valuesByArgument;
+            for (int arg = 0; arg < valuesByArgument.size(); arg++) {
+                if (kind.args().get(arg).name().equals("order")) {
+                    fastestFirst.add(arg);
+                } else {
+                    fastestFirst.add(0, arg);
+                }
+            }
+        }
+
+        boolean isEmpty() {
+            return valuesByArgument.stream().anyMatch(List::isEmpty);
+        }
+
+        /** There may be very many combinations, so they end at {@link ReplayCost#MAX_OPERATIONS}. */
+        int count() {
+            long count = 1;
+            for (List<@Nullable Object> choices : valuesByArgument) {
+                count = Math.min(count * choices.size(), ReplayCost.MAX_OPERATIONS);
+            }
+            return (int) count;
+        }
+
+        Op operation(int index) {
+            List<@Nullable Object> values =
+                    new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
+            int remaining = index;
+            for (int arg : fastestFirst) {
+                List<@Nullable Object> choices = valuesByArgument.get(arg);
+                values.set(arg, choices.get(remaining % choices.size()));
+                remaining /= choices.size();
+            }
+            return kind.make(values);
+        }
     }
 }

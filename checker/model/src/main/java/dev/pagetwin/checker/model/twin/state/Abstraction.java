@@ -14,8 +14,10 @@ import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.TagStore;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -89,9 +91,36 @@ public final class Abstraction {
                         spec.file().ghost()),
                 /* folios= */ IdMap.of(sizes.pfns(), id -> frames.folioAt(id.index())),
                 /* pages= */ IdMap.of(sizes.pfns(), pages::apply),
-                SlotOverlay.slots(bounds, spec, differing),
-                SlotOverlay.tagStore(bounds, spec, differing),
+                slotsWith(spec, differing),
+                tagStoreWith(spec, differing),
                 /* devices= */ IdMap.of(sizes.deviceIds(), id -> view.deviceState(id.index())));
+    }
+
+    /** The specification's slots, with those replaced that differ. If none does, returns its own object. */
+    private IdMap<SlotId, Slot> slotsWith(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.slots();
+        }
+        return IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            return slot == null
+                    ? spec.slot(id)
+                    : new Slot(slot.state(), slot.content().data());
+        });
+    }
+
+    /** Like {@link #slotsWith}, for the saved tags. */
+    private TagStore tagStoreWith(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.tagStore();
+        }
+        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            if (slot == null) {
+                return spec.tagStore().saved().get(id);
+            }
+            return slot.content().tagged() ? slot.content().tags() : null;
+        }));
     }
 
     private @Nullable FileEntry fileEntry(int offset) {

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.model.twin.state;
 
 import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Leaf;
 import dev.pagetwin.spec.state.Mm;
@@ -48,7 +50,7 @@ final class MmAbstraction {
                 return false;
             }
         }
-        return Objects.equals(CallAbstraction.callInProgress(view, mm), specified.call());
+        return Objects.equals(callInProgress(mm), specified.call());
     }
 
     private boolean agreesOnPte(MmId id, @Nullable Pte actual, @Nullable Pte expected, Machine spec) {
@@ -76,7 +78,7 @@ final class MmAbstraction {
                 IdMap.of(vas, va -> vma(mm, va.index())),
                 IdMap.of(vas, va -> pteWithTolerances(id, va, specified, spec)),
                 specified == null ? IdMap.empty(vas) : specified.ghost(),
-                CallAbstraction.callInProgress(view, mm),
+                callInProgress(mm),
                 IdMap.of(vas, va -> pin(mm, va.index())),
                 IdMap.of(vas, va -> pmdMapping(mm, va.index(), spec)));
     }
@@ -131,5 +133,45 @@ final class MmAbstraction {
                     PteCodec.migrationDirty(pte));
         }
         return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
+    }
+
+    private @Nullable Call callInProgress(int mm) {
+        Calls calls = view.calls();
+        Va va = Va.of(calls.va(mm));
+        return switch (calls.kind(mm)) {
+            case NONE -> null;
+            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
+            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
+            case PROTECTING ->
+                new Call.Protecting(va, Va.of(calls.last(mm)), calls.isClearingTags(mm), calls.sawUntagged(mm));
+            case MOVING ->
+                new Call.Moving(
+                        va,
+                        calls.mremapOldLength(mm),
+                        Va.of(calls.mremapDestination(mm)),
+                        calls.mremapNewLength(mm),
+                        // A negative number stands for "no next address".
+                        calls.mremapNext(mm) < 0 ? null : Va.of(calls.mremapNext(mm)),
+                        calls.rollingBack(mm));
+            case COPYING ->
+                new Call.Copying(va, Pfn.of(calls.cowSource(mm)), Pfn.of(calls.page(mm)), calls.isUnshareFault(mm));
+            case COLLAPSING ->
+                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            case RESERVING ->
+                new Call.Reserving(
+                        va,
+                        Pfn.of(calls.page(mm)),
+                        Pfn.of(calls.blockToReserve(mm)),
+                        calls.failedAttempts(mm),
+                        calls.allocating(mm));
+            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
+            case SWAPPING_IN ->
+                new Call.SwappingIn(
+                        va,
+                        SlotId.of(calls.slot(mm)),
+                        PageAbstraction.pfnOrNull(calls.page(mm)),
+                        calls.bypassedSwapCache(mm));
+            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
+        };
     }
 }
