@@ -168,6 +168,12 @@ public final class Call {
         return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW) - get(Arg.SHRINK));
     }
 
+    /** Whether the call maps the shmem file, or acts on it by an offset alone. */
+    public boolean usesFile() {
+        boolean namesOffsetOnly = type().takes(Arg.OFF) && !type().takes(Arg.VA);
+        return is(Arg.MAP, "shared") || namesOffsetOnly;
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Call call && type == call.type && Arrays.equals(values, call.values);

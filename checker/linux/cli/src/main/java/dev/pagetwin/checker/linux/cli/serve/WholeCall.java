@@ -166,8 +166,7 @@ record WholeCall(Call call) implements Moves.Move {
         if (call.type().takes(Arg.VA)) {
             requireMachineHas(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
         }
-        boolean actsOnFile = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
-        if (call.is(Arg.MAP, "shared") || actsOnFile) {
+        if (call.usesFile()) {
             requireMachineHas(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
         }
         // A granule is the part of a page that one tag covers.

@@ -8,10 +8,14 @@ import dev.pagetwin.checker.cli.serve.ServedModelLoader;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.run.CaseRunner;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
@@ -22,7 +26,10 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -35,6 +42,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * these calls at each address near the memory page that the user has selected.
  */
 public final class WholeCalls implements Moves {
+    /**
+     * The calls that the menu leaves out. In the model, each either has no effect of its own or duplicates another
+     * call.
+     */
+    private static final Set<CallType> NOT_OFFERED = EnumSet.of(
+            CallType.OBSERVE,
+            CallType.SLEEP,
+            CallType.THP,
+            CallType.VMLCK,
+            CallType.NOHUGEPAGE,
+            CallType.MEM_READ,
+            CallType.MEM_WRITE,
+            CallType.VM_READ,
+            CallType.VM_WRITE,
+            CallType.FILE_SPLICE,
+            CallType.PROCESS_MADVISE,
+            CallType.DONTNEED_LOCKED);
+
     private WholeCalls() {}
 
     /**
@@ -70,7 +95,7 @@ public final class WholeCalls implements Moves {
     public List<Move> movesToOffer(MmId mm, SelectedPage selected) {
         List<Move> calls = new ArrayList<>();
         for (CallType type : CallType.values()) {
-            calls.addAll(OfferedCalls.of(type, mm, selected));
+            calls.addAll(offeredCalls(type, mm, selected));
         }
         return calls;
     }
@@ -88,5 +113,60 @@ public final class WholeCalls implements Moves {
             }
         }
         return calls.stream().distinct().toList();
+    }
+
+    // ---- the menu. A form of a call is that call with one typical set of arguments, such as "mmap mte=yes"
+
+    /**
+     * Returns the menu's calls of one type for the process {@code mm}. Each form is offered for the selected page. A
+     * form that takes a length is also offered for the aligned range of the largest folio size around that page. Forms
+     * that the model cannot run are left out.
+     */
+    private static List<WholeCall> offeredCalls(CallType type, MmId mm, SelectedPage selected) {
+        if (NOT_OFFERED.contains(type) || !isModelled(Call.of(type))) {
+            return List.of();
+        }
+        List<Call> onPage = formsOf(type).stream()
+                .map(form -> onSelectedPage(form, mm, selected))
+                .filter(WholeCalls::isModelled)
+                .toList();
+        List<Call> calls = new ArrayList<>(onPage);
+        if (type.takes(Arg.LEN)) {
+            for (Call call : onPage) {
+                calls.add(call.with(Arg.VA, selected.folioStart().index()).with(Arg.LEN, selected.folioPages()));
+            }
+        }
+        return calls.stream().distinct().map(WholeCall::new).toList();
+    }
+
+    private static boolean isModelled(Call call) {
+        return CallPlans.unsupportedPartOf(call) == null;
+    }
+
+    /** The forms of a call. The menu displays the first form, so the uninteresting forms are sorted to the end. */
+    private static List<Call> formsOf(CallType type) {
+        List<Call> forms = new ArrayList<>(AnyCalls.formsOf(type));
+        forms.sort(Comparator.comparing(form -> isUninteresting(type, form))); // false sorts before true
+        if (type == CallType.MMAP) {
+            // AnyCalls has no form for a shared mapping, so add one.
+            forms.add(forms.get(0).with(Arg.MAP, "shared"));
+        }
+        return forms;
+    }
+
+    /** Whether a form is an mmap without tags, or another call with only default arguments. */
+    private static boolean isUninteresting(CallType type, Call form) {
+        return type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type));
+    }
+
+    /** Fills in the arguments that aim a form at the selected page. An argument that the call lacks is ignored. */
+    private static Call onSelectedPage(Call form, MmId mm, SelectedPage selected) {
+        int unmappedAddress = selected.unmappedAddress().index();
+        return form.with(Arg.MM, mm.index())
+                .with(Arg.VA, selected.va().index())
+                .with(Arg.CHILD, selected.nextChild().index()) // the process that a fork creates
+                .with(Arg.TO, unmappedAddress) // the destination of an mremap
+                .with(Arg.TAG, 1) // the tag and the data for a call that writes them
+                .with(Arg.DATA, 1);
     }
 }
