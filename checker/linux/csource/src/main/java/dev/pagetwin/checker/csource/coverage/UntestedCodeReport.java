@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.csource.coverage;
 
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.util.regex.Pattern;
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +18,11 @@ public final class UntestedCodeReport {
 
     /** All lines may have run, but with a count of 1 a bug that shows from the second page on is missed. */
     private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
+
+    /** A cast to a 32-bit type, such as {@code ( u32 )}, in a text with one space between tokens. */
+    private static final Pattern NARROWING_CAST =
+            Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
+
 
     private final ExecutedCode executed;
 
@@ -91,7 +99,7 @@ public final class UntestedCodeReport {
                 executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changedCodeUsesCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
-        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);
+        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(UntestedCodeReport::describeInvisibleChanges);
 
         List<String> reasons = new ArrayList<>();
         addListing(reasons, "changed by the patch but never called: ", labelsOf(neverCalled));
@@ -142,4 +150,57 @@ public final class UntestedCodeReport {
             lines.add(title + Phrases.first(2, listed));
         }
     }
+
+    /**
+     * Finds the changes of a patch whose effect no run in the model can show:
+     *
+     * <ul>
+     *   <li>barriers, flushes and other {@link InertCalls} that the patch removes or weakens;
+     *   <li>edits of {@code #if} lines, since only one kernel configuration is compiled;
+     *   <li>new casts to 32 bits. The code is compiled to 32-bit WebAssembly, where a {@code long} has only 32 bits. So
+     *       casting a {@code long} loses nothing in the test, although it may in the kernel.
+     * </ul>
+     *
+     * <p>Names each such change to a file, as in {@code dsb (contpte.c)}.
+     */
+    private static Stream<String> describeInvisibleChanges(PatchedSources.Change change) {
+        SourceFile before = change.before();
+        SourceFile after = change.after();
+        List<String> names = new ArrayList<>(InertCalls.weakenedBy(before, after));
+        // Report a new #if only if it tests the kernel configuration.
+        names.addAll(without(conditionsOf(before), conditionsOf(after)));
+        for (String addedCondition : without(conditionsOf(after), conditionsOf(before))) {
+            if (addedCondition.contains("CONFIG_")) {
+                names.add(addedCondition);
+            }
+        }
+        names.addAll(without(narrowingCastsOf(after), narrowingCastsOf(before)));
+        return names.stream()
+                .distinct()
+                .map(name -> name + " (" + change.patchedCopy().getFileName() + ")");
+    }
+
+    private static List<String> without(List<String> elements, List<String> removed) {
+        List<String> rest = new ArrayList<>(elements);
+        removed.forEach(rest::remove);
+        return rest;
+    }
+
+    private static List<String> narrowingCastsOf(SourceFile file) {
+        return NARROWING_CAST
+                .matcher(String.join(" ", file.words()))
+                .results()
+                .map(cast -> "a cast to " + cast.group(1) + ", since long has only 32 bits here")
+                .toList();
+    }
+
+    private static List<String> conditionsOf(SourceFile file) {
+        // In a directive, word 0 is the "#" and word 1 is the keyword.
+        return file.units().stream()
+                .filter(unit ->
+                        unit.is(Unit.Kind.IF_DIRECTIVE) && unit.words().get(1).matches("(el)?if.*"))
+                .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
+                .toList();
+    }
+
 }

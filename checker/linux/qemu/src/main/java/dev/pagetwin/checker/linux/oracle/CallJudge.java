@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import java.util.Set;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -24,11 +28,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * in many ways, so the judgement of its first steps is cached as a {@link Prefix}.
  */
 final class CallJudge {
+
+    private static final int SETUP_CALL = 0;
+
+    private static final int SIGKILL = 9;
+
+    private static final long EIO = -5;
+    private static final long ENOMEM = -12;
+    private static final long EFAULT = -14;
+
+    /** The errors that a call may rightly return if the program has asked for a memory limit or for I/O errors. */
+    private static final Set<Long> SHORTAGE_ERRORS = Set.of(EIO, ENOMEM, EFAULT);
+
     private final Program program;
     private final Trace trace;
     private final int pageSize;
     private final boolean checksPageTables;
-    private final AbandonReasons abandonReasons;
 
     private final Map<Trace, Prefix> prefixByPausedTrace;
 
@@ -54,7 +69,6 @@ final class CallJudge {
         this.trace = trace;
         this.pageSize = pageSize;
         this.prefixByPausedTrace = cache;
-        this.abandonReasons = new AbandonReasons(program, trace);
         Trace earlier = trace.beforePause();
         Prefix cached = earlier == null ? null : cache.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
@@ -71,7 +85,7 @@ final class CallJudge {
     }
 
     Outcome judge() {
-        String setupProblem = abandonReasons.forSetup();
+        String setupProblem = excuseForSetup();
         if (setupProblem != null) {
             return abandoned(setupProblem);
         }
@@ -82,7 +96,7 @@ final class CallJudge {
                 return earlyEnd;
             }
         }
-        String executorError = abandonReasons.forExecutorError();
+        String executorError = excuseForExecutorError();
         if (executorError != null) {
             return abandoned(executorError);
         }
@@ -94,7 +108,7 @@ final class CallJudge {
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
     private @Nullable Outcome judgeStep(Step step) {
-        String failedFork = abandonReasons.forFailedFork(step, nextCallNumber());
+        String failedFork = excuseForFailedFork(step, nextCallNumber());
         if (failedFork != null) {
             return abandoned(failedFork);
         }
@@ -182,7 +196,7 @@ final class CallJudge {
         // violation.call() is the index of the call within the step.
         Call call = step.calls().get(violation.call());
         int number = nextCallNumber() + violation.call();
-        String innocentExplanation = abandonReasons.forWrongResult(call, violation.mismatch());
+        String innocentExplanation = excuseForWrongResult(call, violation.mismatch());
         if (innocentExplanation != null) {
             return abandoned(innocentExplanation);
         }
@@ -201,7 +215,7 @@ final class CallJudge {
     }
 
     private Outcome outcomeOfMissingResult() {
-        String reason = abandonReasons.forMissingResult();
+        String reason = excuseForMissingResult();
         if (reason != null) {
             return abandoned(reason);
         }
@@ -216,4 +230,86 @@ final class CallJudge {
     private Outcome abandoned(String reason) {
         return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
     }
+
+    // Finds innocent reasons why a run went wrong, such as the OOM killer. Such a run is abandoned: it neither passes
+    // nor fails. Each method returns null if it finds none.
+
+    /** After an error in the executor's own work, calls may not be made as written. */
+    @Nullable
+    private String excuseForExecutorError() {
+        return trace.executorErrors().isEmpty()
+                ? null
+                : trace.executorErrors().get(0).toString();
+    }
+
+    @Nullable
+    private String excuseForSetup() {
+        Trace.Completion setup = trace.completion(SETUP_CALL);
+        if (setup != null && setup.seen().result() == 0) {
+            return null;
+        }
+        String executorError = excuseForExecutorError();
+        if (executorError != null) {
+            return executorError;
+        }
+        // A common cause: the program asks for the largest hugetlb pages, but not for more RAM.
+        boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
+        String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
+        return "the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : "");
+    }
+
+    /** An unchecked program's results are not judged, but its later calls need the child. */
+    @Nullable
+    private String excuseForFailedFork(Step step, int firstCall) {
+        if (!program.setup().has(Arg.UNCHECKED)) {
+            return null;
+        }
+        // Look past a call without a result: a failed fork ends its process, and so may be the reason.
+        for (int i = 0; i < step.calls().size(); i++) {
+            Trace.Completion completion = trace.completion(firstCall + i);
+            boolean hasFailed = completion != null && completion.seen().result() < 0;
+            if (step.calls().get(i).type() == CallType.FORK && hasFailed) {
+                return "fork failed";
+            }
+        }
+        return null;
+    }
+
+    @Nullable
+    private String excuseForWrongResult(Call call, Violation.Mismatch mismatch) {
+        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGE_ERRORS.contains(mismatch.found())) {
+            return null;
+        }
+        // Released kernels leak hugetlb reservations, which the leak check reports separately.
+        if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
+            return "the hugetlb pool ran out";
+        }
+        // LIMIT is a cgroup's memory limit, and IO_ERRORS lets fail-nth make swap I/O fail.
+        if (program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)) {
+            return "a call failed for good after an injected failure";
+        }
+        return null;
+    }
+
+    /** Returns null only if a process has died for no good reason. */
+    @Nullable
+    private String excuseForMissingResult() {
+        // The executor's exit after its own error is no kernel bug. A wait status has the code in its second byte.
+        boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
+        boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
+        String executorError = excuseForExecutorError();
+        if (executorError != null && !diedUnexpectedly) {
+            return executorError;
+        }
+        if (trace.end() != Trace.End.DIED) {
+            return "the program did not run to its end";
+        }
+        // The wait status of a killed process is the number of the signal.
+        boolean wasKilled = trace.waitStatus() == SIGKILL;
+        if (wasKilled && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
+            return "the OOM killer ended a process";
+        }
+        return null;
+    }
+
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
@@ -189,15 +191,6 @@ public record Failure(
                 /* leakCounter= */ null);
     }
 
-    /**
-     * Reads a failure from a counterexample file. The result has only a kind, a subject and a rule.
-     *
-     * @throws IllegalArgumentException if no kind of this source has such a title
-     */
-    public static Failure parseTitle(Source source, String title) {
-        return FailureTitles.parse(source, title);
-    }
-
     // Classifying and comparing failures.
 
     public Source source() {
@@ -244,8 +237,9 @@ public record Failure(
 
     // The texts for reports, from the shortest to the longest.
 
+    /** The kind's fixed words and then any subject, as in {@code WARNING in unuse_pte}. */
     public String title() {
-        return FailureTitles.format(kind, subject);
+        return subject.isEmpty() ? kind.titleWords() : textBeforeSubject(kind) + subject;
     }
 
     public String text() {
@@ -408,4 +402,46 @@ public record Failure(
                 breachEvents,
                 leakCounter);
     }
+
+    /**
+     * Reads a failure from a counterexample file. The result has only a kind, a subject and a rule.
+     *
+     * @throws IllegalArgumentException if no kind of this source has such a title
+     */
+    public static Failure parseTitle(Source source, String title) {
+        List<Kind> kinds =
+                Stream.of(Kind.values()).filter(kind -> kind.source() == source).toList();
+        // A kind with no fixed words fits any title, so the enum declares it last among the kinds of its source.
+        for (Kind kind : kinds) {
+            if (title.equals(kind.titleWords())) {
+                return of(kind, NO_CALL, /* message= */ "");
+            }
+            String prefix = textBeforeSubject(kind);
+            if (title.startsWith(prefix) && canHaveSubject(kind)) {
+                String subject = title.substring(prefix.length());
+                String rule = ruleIn(subject, kind);
+                return ofRule(kind, subject, NO_CALL, /* message= */ "", /* detail= */ "", rule);
+            }
+        }
+        throw new IllegalArgumentException("found " + title + ", expected "
+                + kinds.stream().map(Kind::titleWords).collect(Collectors.joining(", ")));
+    }
+
+    private static String textBeforeSubject(Kind kind) {
+        if (kind.titleWords().isEmpty()) {
+            return "";
+        }
+        return kind.titleWords() + (kind.source() == Source.CRASH ? " in " : " ");
+    }
+
+    private static boolean canHaveSubject(Kind kind) {
+        boolean isWrongValueOrPte = kind.source() == Source.OBSERVATION || kind.source() == Source.PAGE_TABLES;
+        return kind == Kind.BROKEN_PROMISE || !isWrongValueOrPte;
+    }
+
+    private static String ruleIn(String subject, Kind kind) {
+        boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
+        return namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
+    }
+
 }

@@ -1,10 +1,19 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Frame;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Use;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.ArrayList;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
 import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
-import dev.pagetwin.checker.linux.oracle.abstraction.CountAbstraction;
-import dev.pagetwin.checker.linux.oracle.abstraction.PmdAbstraction;
 import dev.pagetwin.checker.linux.oracle.abstraction.StateAbstraction;
 import dev.pagetwin.checker.linux.oracle.wording.GuestStatePhrases;
 import dev.pagetwin.spec.Accounting;
@@ -39,6 +48,10 @@ final class InvariantChecker {
             .filter(rule -> canCheckOnRealKernel(rule.name()))
             .toList();
 
+    private static final MmId MM = MmId.of(0);
+    private static final int PAGES_PER_PMD = 2;
+
+
     private final GuestState guest;
     private final GuestStatePhrases phrases;
 
@@ -64,7 +77,7 @@ final class InvariantChecker {
             return null;
         }
         Machine machine = StateAbstraction.machine(guest);
-        Accounting accounting = CountAbstraction.accounting(guest, machine);
+        Accounting accounting = abstractCounts(guest, machine);
         Failure failure = checkInvariants(machine, accounting);
         if (failure == null) {
             failure = checkPmdMappings(accounting);
@@ -106,7 +119,7 @@ final class InvariantChecker {
                 continue;
             }
             Checks checks = new Checks();
-            PMD_MAPS_ONE_FOLIO.judge(PmdAbstraction.machine(mapping), accounting, checks);
+            PMD_MAPS_ONE_FOLIO.judge(abstractPmd(mapping), accounting, checks);
             addCounts(PMD_MAPS_ONE_FOLIO.name(), checks);
             if (!checks.broken().isEmpty()) {
                 return failure(PMD_MAPS_ONE_FOLIO.name(), phrases.describe(mapping), PMD_MAPS_ONE_FOLIO.sentence());
@@ -158,4 +171,68 @@ final class InvariantChecker {
     private Failure failure(String name, String found, String sentence) {
         return Failure.ofInvariant(name, call, found + ". " + sentence);
     }
+
+    /**
+     * Translates a kernel's counts into an {@link Accounting}, with frames and slots numbered as by
+     * {@link StateAbstraction}. A reference count may rightly be higher than the machine expects, because LRU batches,
+     * pipes and buffers hold references that the plugin cannot see. So each reference count is capped at the expected
+     * value, and only a count that is too low can fail.
+     */
+    private static Accounting abstractCounts(GuestState guest, Machine machine) {
+        List<Frame> frames = guest.frames();
+        List<GuestState.Slot> slots = guest.slots();
+        List<Pfn> pfns = machine.bounds().pfns();
+        IdMap<Pfn, Integer> references = IdMap.of(
+                pfns,
+                id -> frames.isEmpty()
+                        ? 0
+                        : (int) Math.min(frames.get(id.index()).references(), machine.references(id)));
+        IdMap<Pfn, Integer> mapCounts = IdMap.of(
+                pfns, id -> frames.isEmpty() ? 0 : (int) frames.get(id.index()).mapcount());
+        IdMap<SlotId, Integer> swapCounts = IdMap.of(
+                machine.bounds().slotIds(),
+                id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count());
+        return new Accounting(
+                references,
+                mapCounts,
+                swapCounts,
+                /* storageUsers= */ IdMap.empty(List.of()),
+                /* leakedTags= */ freeSlotsWithTags(slots));
+    }
+
+    private static List<String> freeSlotsWithTags(List<GuestState.Slot> slots) {
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < slots.size(); i++) {
+            if (slots.get(i).savedTags() && slots.get(i).use() == Use.FREE) {
+                names.add(SlotId.of(i).toString());
+            }
+        }
+        return names;
+    }
+
+    /** Scales a PMD mapping down to its first and last page, to check that it maps a single folio. */
+    private static Machine abstractPmd(Mapping mapping) {
+        int folios = mapping.blockFolios(); // 1 or 2
+        int folioOrder = PAGES_PER_PMD - folios; // one folio of order 1, or two folios of order 0
+        Bounds bounds = new Bounds(
+                /* mms= */ 1,
+                /* vas= */ PAGES_PER_PMD,
+                PAGES_PER_PMD,
+                /* slots= */ PAGES_PER_PMD,
+                /* granules= */ 1,
+                /* tags= */ 1,
+                /* data= */ 1,
+                Profile.DEFAULT);
+        Machine machine = Machine.boot(bounds.withOrder(1));
+        for (int i = 0; i < PAGES_PER_PMD; i++) {
+            if (i < folios) {
+                machine = machine.withFolio(Pfn.of(i), Folio.of(folioOrder));
+            }
+            Pte pte = new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false);
+            machine = machine.withPte(MM, Va.of(i), pte);
+        }
+        return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(/* order= */ 1)));
+    }
+
+
 }

@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import java.util.ArrayList;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.linux.oracle.abstraction.ComparableObservations;
-import dev.pagetwin.checker.linux.oracle.wording.RegressionTitles;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Errno;
@@ -78,7 +77,7 @@ public final class Regression {
             return null;
         }
         int callIndex = violation.call();
-        String subject = RegressionTitles.of(patched.program().calls().get(callIndex), mismatch);
+        String subject = titleOf(patched.program().calls().get(callIndex), mismatch);
         int callNumber = callIndex + 1;
         return failure(subject, callNumber, violation.getMessage(), mismatch);
     }
@@ -197,6 +196,72 @@ public final class Regression {
 
     private static List<Observation> comparableObservations(Outcome outcome) {
         List<Call> calls = outcome.program().calls().subList(0, callsBeforeFailure(outcome));
-        return ComparableObservations.of(calls, outcome.trace());
+        return observationsIn(calls, outcome.trace());
     }
+
+    /**
+     * Takes from a trace what each call of a test program has observed, in a form for comparing two kernels. The list
+     * ends before the first call without a result.
+     */
+    private static List<Observation> observationsIn(List<Call> firstCalls, Trace trace) {
+        List<Observation> observations = new ArrayList<>();
+        for (Call call : firstCalls) {
+            Trace.Completion completion = trace.completion(observations.size() + 1);
+            if (completion == null) {
+                break;
+            }
+            observations.add(new Observation(
+                    completion.seen().result(),
+                    completion.seen().pages().stream()
+                            .map(page -> onlyWhatWasRead(call, page))
+                            .toList()));
+        }
+        return observations;
+    }
+
+    /** The executor reuses its buffer, so the rest is left over from earlier calls. */
+    private static Observation.Access onlyWhatWasRead(Call call, Observation.Access access) {
+        Content content = Content.ZERO;
+        for (Field field : Field.values()) {
+            if (access.fault() == Fault.NONE && call.type().reads(field)) {
+                // A call reads the granule that it names, or else the whole page, and then Arg.GRANULE is 0.
+                int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+                content = content.with(
+                        field,
+                        call.get(Arg.GRANULE),
+                        count,
+                        granule -> access.content().get(field, granule));
+            }
+        }
+        return new Observation.Access(access.fault(), content);
+    }
+
+    /** A title such as {@code EINVAL from mremap}. The mismatch's {@code found()} is the patched kernel's value. */
+    private static String titleOf(Call call, Violation.Mismatch mismatch) {
+        if (Compatibility.isShortRead(call, mismatch)) {
+            return "short read of pagemap";
+        }
+        if (Compatibility.newlyAcceptsTaggedAddress(call, mismatch)) {
+            return "dropped refusal of a tagged address in " + call.type().text();
+        }
+        return switch (mismatch.kind()) {
+            case WRONG_RESULT, WRONG_VMLCK ->
+                Errno.text(mismatch.found()) + " from " + call.type().text();
+            case WRONG_DATA, LOST_DATA -> "other data";
+            case WRONG_TAGS, LOST_TAGS -> "other tags";
+            case WRONG_FAULT -> titleOfWrongFault(Fault.values()[(int) mismatch.found()]);
+        };
+    }
+
+    private static String titleOfWrongFault(Fault onPatchedKernel) {
+        return switch (onPatchedKernel) {
+            case SIGBUS -> "spurious SIGBUS";
+            case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
+            case ERROR -> "failed access";
+            // Only the base has faulted, which counts only if a memory failure has hit the page.
+            case NONE -> "read of a poisoned page";
+        };
+    }
+
+
 }

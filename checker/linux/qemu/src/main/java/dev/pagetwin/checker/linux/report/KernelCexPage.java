@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.linux.triage.timeline.PageReading;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import java.util.StringJoiner;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
@@ -29,7 +33,7 @@ public final class KernelCexPage {
     private record StepRow(
             List<CallLine> calls,
             List<String> remarks,
-            List<PageLines.Line> lines,
+            List<Line> lines,
             boolean fails,
             boolean firstDifference) {}
 
@@ -148,8 +152,8 @@ public final class KernelCexPage {
             }
             int lastCall = number - 1;
             List<StateTable.PageRow> pages = table.rowsByLastCall().get(lastCall);
-            List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
-            List<String> remarks = VmaChanges.between(before, after);
+            List<Line> lines = pages == null ? List.of() : pageLines(pages, table.hasBase());
+            List<String> remarks = vmaChangesBetween(before, after);
             if (pages == null && !table.rowsByLastCall().isEmpty()) {
                 remarks.add("not read");
             } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
@@ -160,4 +164,110 @@ public final class KernelCexPage {
         }
         return rows;
     }
+
+    /** Describes how a step has changed the VMAs that the specification predicts. */
+    private static List<String> vmaChangesBetween(Memory before, Memory after) {
+        List<String> changed = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (before.isAlive(mm) && !after.isAlive(mm)) {
+                changed.add(Arg.MM.text(mm) + " has ended");
+            } else if (!vmas(after, mm).equals(vmas(before, mm))) {
+                changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
+            }
+        }
+        return changed;
+    }
+
+    /** {@link Memory} keeps a {@link Vma} for each single page, so this merges neighbours that belong together. */
+    private static List<String> vmas(Memory memory, int mm) {
+        if (!memory.isAlive(mm)) {
+            return List.of();
+        }
+        List<String> vmas = new ArrayList<>();
+        int first = 0;
+        for (int end = 1; end <= memory.pages(); end++) {
+            Vma vma = memory.vma(mm, first);
+            Vma expectedAtEnd =
+                    new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
+            boolean vmaEndsHere = end == memory.pages() || !memory.vma(mm, end).equals(expectedAtEnd);
+            if (vmaEndsHere) {
+                if (vma.mapped()) {
+                    int last = end - 1;
+                    String range = last > first ? first + "-" + last : String.valueOf(first);
+                    vmas.add(range + " " + attributes(vma));
+                }
+                first = end;
+            }
+        }
+        return vmas.isEmpty() ? List.of("none") : vmas;
+    }
+
+    private static String attributes(Vma vma) {
+        StringJoiner text = new StringJoiner(" ");
+        text.add((vma.has(Vma.Flag.READ) ? "r" : "-") + (vma.has(Vma.Flag.WRITE) ? "w" : "-"));
+        text.add(Output.lowerCaseName(vma.backing()));
+        if (vma.fileBacked()) {
+            text.add("off=" + vma.offset());
+        }
+        for (Vma.Flag flag : Vma.Flag.values()) {
+            if (vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE) {
+                text.add(Output.lowerCaseName(flag));
+            }
+        }
+        return text.toString();
+    }
+
+    /**
+     * The lines of {@code kernel-cex.mustache} for a range of pages: one, or one for each kernel if the base differs.
+     */
+    private static List<Line> pageLines(List<StateTable.PageRow> rows, boolean hasBase) {
+        List<Line> lines = new ArrayList<>();
+        for (StateTable.PageRow row : rows) {
+            if (!hasBase || row.base().words().equals(row.tested().words())) {
+                lines.add(new Line(row.pages(), "both", cells(row.tested(), row.base())));
+            } else {
+                lines.add(new Line(row.pages(), "base", cells(row.base(), row.tested())));
+                lines.add(new Line("", "patch", cells(row.tested(), row.base())));
+            }
+        }
+        return lines;
+    }
+
+    /** {@code onOtherKernel} only decides which words are marked. */
+    private static List<PageCell> cells(PageReading page, PageReading onOtherKernel) {
+        return Stream.of(PageField.Group.values())
+                .map(group -> cell(group, page, onOtherKernel))
+                .toList();
+    }
+
+    private static PageCell cell(PageField.Group group, PageReading page, PageReading onOtherKernel) {
+        List<PageField> differences = page.differences(onOtherKernel);
+        List<MarkedWord> words = new ArrayList<>();
+        for (PageField field : group.fields()) {
+            if (!page.word(field).isEmpty()) {
+                words.add(new MarkedWord(page.word(field), differences.contains(field)));
+            }
+        }
+        String number = switch (group) {
+            case FOLIO -> page.frame();
+            case SLOT -> page.slot();
+            default -> "";
+        };
+        boolean partial = !page.words().keySet().containsAll(group.fields());
+        return new PageCell(words, number, partial, words.isEmpty() && !partial);
+    }
+
+
+
+    /** {@code kernel} is "base", "patch" or "both". A "patch" line has no {@code pages}, since the line above does. */
+    record Line(String pages, String kernel, List<PageCell> cells) {}
+
+    /**
+     * @param number the frame or the slot in those columns, and otherwise empty
+     * @param partial whether one of the fields could not be read
+     * @param blank whether all fields were read, but none has a word to show
+     */
+    record PageCell(List<MarkedWord> words, String number, boolean partial, boolean blank) {}
+
+    record MarkedWord(String text, boolean differs) {}
 }

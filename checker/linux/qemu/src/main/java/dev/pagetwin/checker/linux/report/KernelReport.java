@@ -1,5 +1,13 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.Set;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunReport;
+import dev.pagetwin.checker.common.result.VerdictLine;
+import java.util.Locale;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -37,6 +45,10 @@ public record KernelReport(
         List<Note> notes,
         Map<String, Long> counters,
         String passMessage) {
+
+    private static final Set<Topic> UNTESTED_TOPICS =
+            Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
+
     /** Decides where a {@link Note} is shown. The complete report and JSON have every note. */
     public enum Relevance {
         /** After a new failure, the terminal omits those of these notes that say what was tested. */
@@ -77,11 +89,10 @@ public record KernelReport(
 
     /** The terminal gets the brief form, unless {@code verbose} is set or the file cannot be written. */
     public RunResult writeFileAndSummarise(RunContext context, boolean verbose) {
-        KernelReportFormats formats = new KernelReportFormats(this);
         Path file = Output.freeName(context.out().resolve(TreeFiles.REPORT));
-        boolean isFileWritten = context.tryWrite(() -> Output.writeOwn(file, formats.fileText()));
+        boolean isFileWritten = context.tryWrite(() -> Output.writeOwn(file, fileText()));
         boolean printsEverything = verbose || !isFileWritten;
-        List<String> lines = new ArrayList<>(printsEverything ? formats.completeLines() : formats.briefLines());
+        List<String> lines = new ArrayList<>(printsEverything ? completeLines() : briefLines());
         if (isFileWritten) {
             lines.add("complete report: " + file);
         }
@@ -112,9 +123,8 @@ public record KernelReport(
     }
 
     private RunResult toResult(List<String> lines) {
-        KernelReportFormats formats = new KernelReportFormats(this);
         return new RunResult(
-                tests, lines, KernelConclusion.of(this), formats.json(), formats::html, /* hasCompleteReport= */ true);
+                tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
     }
 
     Verdict verdict() {
@@ -124,4 +134,109 @@ public record KernelReport(
     List<TestResult> changesOrEmpty() {
         return Objects.requireNonNullElse(behaviourChanges, List.of());
     }
+
+    // The report as text, JSON and HTML.
+
+    private List<String> briefLines() {
+        return NoteRows.brief(notesForTerminal()).linesWith( changesOrEmpty());
+    }
+
+    private List<Note> notesForTerminal() {
+        if ( verdict() == Verdict.PASS && ! patchTitle().isEmpty()) {
+            return notesAfterPatchPassed( notes());
+        }
+        boolean hasNewFailure =  tests().stream().anyMatch(TestResult::isNewFailure);
+        return hasNewFailure ? notesAfterNewFailure( notes()) :  notes();
+    }
+
+    private List<String> completeLines() {
+        List<String> lines = NoteRows.complete( notes()).linesWith( changesOrEmpty());
+        if (! counters().isEmpty()) {
+            lines.add("counters");
+        }
+         counters().forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        return lines;
+    }
+
+    private String fileText() {
+        String verdictLine = Output.oneLine( verdict() + ": " + KernelConclusion.of(this));
+        List<String> lines = new ArrayList<>(List.of(verdictLine, ""));
+        for (TestResult test : failedAndInconclusiveTests()) {
+            lines.addAll(RunReport.testLines(test, Colours.PLAIN));
+            lines.add("");
+        }
+        lines.addAll(completeLines());
+        return String.join("\n", lines) + "\n";
+    }
+
+    private List<TestResult> failedAndInconclusiveTests() {
+        return Stream.concat(
+                         tests().stream().filter(TestResult::isNewFailure),
+                         tests().stream().filter(TestResult::isInconclusive))
+                .toList();
+    }
+
+    private Record json() {
+        SearchDescription search =  search();
+        CoverageReport coverage =  coverage();
+        return new JsonReport(
+                NoteRows.complete( notes()).linesWith( changesOrEmpty()),
+                 counters(),
+                search == null ? null : search.json().get(),
+                coverage == null ? null : coverage.json());
+    }
+
+    private String html(VerdictLine lastLine) {
+        SearchDescription search =  search();
+        NoteRows briefRows = NoteRows.brief( notes());
+        // The rows that say what was tested, for the top of the page.
+        List<String> header = Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
+                .flatMap(topic -> briefRows.row(topic).stream())
+                .toList();
+        // The page shows the behaviour changes in a section of their own, so the brief text leaves them out.
+        return new PatchPage(
+                         patchTitle(),
+                        lastLine.text(),
+                        failedAndInconclusiveTests(),
+                        /* tables= */ RunPage.Section.ofOutcomes( tests()),
+                        header,
+                         changesOrEmpty(),
+                        Objects.requireNonNullElse( coverage(), CoverageReport.EMPTY),
+                        briefRows.linesWithoutChanges(),
+                        completeLines(),
+                        search == null ? null : search.htmlTables().get())
+                .html();
+    }
+
+    // Selects the notes that the terminal shows, depending on the verdict.
+
+    private static List<Note> notesAfterPatchPassed(List<Note> notes) {
+        return notes.stream()
+                .filter(note -> note.relevance() == Relevance.THIS_RUN)
+                .toList();
+    }
+
+    /** The notes on what was tested tell what a PASS is worth, and here would only push the bug off the screen. */
+    private static List<Note> notesAfterNewFailure(List<Note> notes) {
+        List<Note> shown = new ArrayList<>(notes);
+        shown.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));
+        long untestedNotes = notes.stream()
+                .filter(note -> UNTESTED_TOPICS.contains(note.topic()))
+                .map(Note::text)
+                .distinct()
+                .count();
+        if (untestedNotes > 0) {
+            String text = Phrases.count(untestedNotes, "note") + " on what was skipped, in the complete report";
+            shown.add(new Note(Topic.LEFT_OUT, text, Relevance.THIS_RUN));
+        }
+        return shown;
+    }
+
+
+    /** The names of the components are the JSON keys. */
+    private record JsonReport(
+            List<String> summary,
+            Map<String, Long> counters,
+            @Json.OmitNull @Nullable Record exploration,
+            @Json.OmitNull @Nullable Record coverage) {}
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import java.util.HashSet;
 import static dev.pagetwin.checker.linux.report.TransitionNotes.noteLeftOut;
 import static dev.pagetwin.checker.linux.report.TransitionNotes.withCommas;
 
@@ -75,9 +77,9 @@ public record SearchReport(
 
     private void noteUntestedProperties(KernelSummary summary, List<Transition> transitions) {
         if (isFinished()) {
-            StartValueNotes.addUnreached(summary, starts, transitions);
+            addUnreachedValues(summary, starts, transitions);
         }
-        StartValueNotes.addUnconfirmed(summary, transitions);
+        addUnconfirmedValues(summary, transitions);
     }
 
     private void noteHowSearchEnded(KernelSummary summary, TransitionNotes transitionNotes) {
@@ -205,4 +207,53 @@ public record SearchReport(
     private boolean isExhaustive() {
         return isExplore() && isFinished();
     }
+
+    // Notes the untested values of start states, such as folio=pmd. A value is unreached if the budget ended first, and
+    // unconfirmed if the pages never showed it.
+
+    private static void addUnreachedValues(KernelSummary summary, List<StartState> starts, List<Transition> transitions) {
+        Set<Dimension.Value> unreached =
+                starts.stream().flatMap(start -> start.values().stream()).collect(Collectors.toSet());
+        for (Transition transition : transitions) {
+            transition.from().start().values().forEach(unreached::remove);
+        }
+        if (!unreached.isEmpty() && !transitions.isEmpty()) {
+            summary.backgroundNote(
+                    Topic.SKIPPED,
+                    Phrases.count(unreached.size(), "value") + " of start states: not reached within the budget");
+            summary.detailNote(Topic.LEFT_OUT, names(unreached));
+        }
+    }
+
+    private static void addUnconfirmedValues(KernelSummary summary, List<Transition> transitions) {
+        Set<Dimension.Value> attempted = new HashSet<>();
+        Set<Dimension.Value> confirmed = new HashSet<>();
+        for (Transition transition : transitions) {
+            StartState start = transition.from().start();
+            // Only a transition that has read the pages right after building its start state can confirm a value.
+            boolean observesStartState =
+                    transition.after().moveCount() == 0 && !transition.pages().isEmpty();
+            if (observesStartState) {
+                // countsAsTestOf() drops the values that normally show in the pages, but cannot in this start state.
+                start.values().stream().filter(start::countsAsTestOf).forEach(attempted::add);
+                start.confirmedBy(transition.pages()).stream()
+                        .filter(start::countsAsTestOf)
+                        .forEach(confirmed::add);
+            }
+        }
+        Set<Dimension.Value> unconfirmed = new HashSet<>(attempted);
+        unconfirmed.removeAll(confirmed);
+        if (!unconfirmed.isEmpty()) {
+            summary.detailNote(
+                    Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
+        }
+    }
+
+    private static String names(Set<Dimension.Value> values) {
+        return Dimension.VALUES.stream()
+                .filter(values::contains)
+                .map(Object::toString)
+                .collect(Collectors.joining(", "));
+    }
+
 }

@@ -141,7 +141,7 @@ final class UnitParser {
     /** A macro call may lack its semicolon, so a closing parenthesis ends the unit too if {@code static} follows. */
     private void endIfCompleteAtTopLevel(String last, String next) {
         if (last.equals(";") || (last.equals(")") && next.equals("static"))) {
-            units.addAll(TopLevelParser.parse(pending));
+            units.addAll(parseTopLevel(pending));
             pending.clear();
         }
     }
@@ -160,6 +160,48 @@ final class UnitParser {
             pending.clear();
         }
     }
+
+    /** Returns one unit of these tokens, or for an enum one unit for each enumerator. */
+    private static List<Unit> parseTopLevel(List<Token> tokens) {
+        List<String> words = tokens.stream().map(Token::text).toList();
+        int brace = words.indexOf("{");
+        // In "enum {" and "enum name {", the keyword is one of the two words before the brace.
+        boolean isEnum =
+                brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum");
+        boolean isDefineMacro =
+                words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(");
+        if (isEnum) {
+            return enumerators(tokens, brace);
+        }
+        if (isDefineMacro) {
+            // "DEFINE_MUTEX(lock)" and "static DEFINE_MUTEX(lock)" define the name "lock".
+            return List.of(definition(words.get(words.indexOf("(") + 1), tokens));
+        }
+        if (brace < 0 && DeclarationWords.onlyDeclares(words)) {
+            return List.of(Unit.of(Kind.DECLARATION, /* name= */ "", /* depth= */ 0, tokens));
+        }
+        return List.of(definition(DeclarationWords.definedName(words), tokens));
+    }
+
+    private static List<Unit> enumerators(List<Token> tokens, int brace) {
+        List<Unit> enumerators = new ArrayList<>();
+        int start = brace + 1;
+        for (int i = start; i < tokens.size(); i++) {
+            if (",}".contains(tokens.get(i).text())) {
+                String name = tokens.get(start).text();
+                if (Token.isName(name)) {
+                    enumerators.add(definition(name, tokens.subList(start, i)));
+                }
+                start = i + 1;
+            }
+        }
+        return enumerators;
+    }
+
+    private static Unit definition(String name, List<Token> tokens) {
+        return Unit.of(Kind.DEFINITION, name, /* depth= */ 0, tokens);
+    }
+
 
     /**
      * The depth is 0 outside a function and 1 in its body. Each block, branch or loop adds 1, with or without braces.

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
+import java.util.ArrayList;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import java.util.List;
 import java.util.Optional;
 
@@ -65,7 +67,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
 
     /** {@code pageSize} is in bytes. */
     public static Optional<LeakCounter> named(String name, int pageSize) {
-        return Optional.ofNullable(CounterNames.find(name, CounterCatalog.of(pageSize)));
+        return Optional.ofNullable(findByName(name, CounterCatalog.of(pageSize)));
     }
 
     /** {@code pageSize} is in bytes. */
@@ -131,4 +133,38 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         int bytes = pageSize / GRANULE_BYTES / TAGS_PER_BYTE;
         return CounterCatalog.slab("kmalloc-" + (bytes < 1024 ? Integer.toString(bytes) : bytes / 1024 + "k"));
     }
+
+    /** Finds a {@link LeakCounter} by the name under which a leak was saved. */
+    private static @Nullable LeakCounter findByName(String name, CounterCatalog catalog) {
+        List<LeakCounter> listed = new ArrayList<>(catalog.sums());
+        listed.addAll(catalog.sysfsCounters());
+        for (LeakCounter counter : listed) {
+            if (counter.name().equals(name)) {
+                return counter;
+            }
+            if (CounterSums.nameOfDecrease(counter.quantity()).equals(name)) {
+                return counter.reversed();
+            }
+        }
+        // That leaves slab caches and lines of statistics files, whose names only the kernel knows.
+        if (!name.startsWith(CounterSums.DECREMENTS)) {
+            return slabOrStatisticsCounter(name);
+        }
+        LeakCounter rising = slabOrStatisticsCounter(name.substring(CounterSums.DECREMENTS.length()));
+        return rising == null ? null : rising.reversed();
+    }
+
+    private static @Nullable LeakCounter slabOrStatisticsCounter(String quantity) {
+        String name = quantity.split(" ", 2)[0];
+        if (!CounterCatalog.SAFE_NAME.matcher(name).matches()) {
+            return null;
+        }
+        for (CounterCatalog.StatisticsFile file : CounterCatalog.STATISTICS_FILES) {
+            if (quantity.equals(name + file.suffix())) {
+                return file.counter(name);
+            }
+        }
+        return quantity.equals(name + CounterCatalog.OBJECTS) ? CounterCatalog.slab(name) : null;
+    }
+
 }

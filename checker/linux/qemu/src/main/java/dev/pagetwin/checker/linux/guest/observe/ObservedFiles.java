@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
+import dev.pagetwin.checker.common.host.Resource;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.observe.Observable.Category;
@@ -17,6 +20,15 @@ import java.util.regex.Pattern;
  */
 final class ObservedFiles {
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
+
+    private static final Pattern IGNORED = Pattern.compile(Resource.text(ObservedFiles.class, "ignored.txt")
+            .lines()
+            .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(" "))
+            .map(line -> line.replace(" | ", "|"))
+            .collect(Collectors.joining("|")));
+
+    private static final Map<String, Boolean> IS_IGNORED = new ConcurrentHashMap<>();
+
 
     private final Map<String, Long> startCounters;
 
@@ -91,8 +103,16 @@ final class ObservedFiles {
 
     /** An empty value and "0 kB" are not recorded, so that they compare equal to a missing observable. */
     private void putUnlessIgnored(Category category, String name, String where, String value) {
-        if (!value.isEmpty() && !value.equals("0 kB") && !IgnoredObservables.contains(name)) {
+        if (!value.isEmpty() && !value.equals("0 kB") && !isIgnored(name)) {
             values.put(new Observable(category, name, where), value);
         }
     }
+
+    /**
+     * Reads {@code ignored.txt}: an unindented line has regexes separated by {@code " | "}, an indented one the reason.
+     */
+    private static boolean isIgnored(String name) {
+        return IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test);
+    }
+
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
+import java.util.ArrayList;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -22,7 +23,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class QemuAndCompilers {
     private final KernelCache cache;
     private final DebianDownloads downloads;
-    private final ToolFinder finder;
 
     /** The clang and lld that build kernels; null to build with gcc. */
     private @Nullable Llvm llvm;
@@ -33,10 +33,17 @@ final class QemuAndCompilers {
     private @Nullable Toolchain toolchain;
     private GuestProgram.@Nullable Binary executor;
 
+    private final Consumer<String> log;
+    private final Stop stop;
+
+    private boolean usesPath = true;
+
+
     QemuAndCompilers(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
         this.cache = cache;
         this.downloads = downloads;
-        this.finder = new ToolFinder(cache, downloads, log, stop);
+        this.log = log;
+        this.stop = stop;
     }
 
     void turnSandboxOff() {
@@ -46,10 +53,6 @@ final class QemuAndCompilers {
     void buildWith(@Nullable Llvm llvm) {
         this.llvm = llvm;
         toolchain = null;
-    }
-
-    void ignorePath() {
-        finder.ignorePath();
     }
 
     boolean isSandboxChosen() {
@@ -66,10 +69,10 @@ final class QemuAndCompilers {
         Supplier<Apt.Fetched> fetch = () -> Bubblewrap.fetch(downloads.hostApt(), directory);
         try {
             List<Path> onPath = HostPackages.findOnPath(List.of(Bubblewrap.PROGRAM));
-            sandbox = finder.findOrFetch("sandbox", cached, onPath, trial, fetch);
+            sandbox = findOrFetch("sandbox", cached, onPath, trial, fetch);
             return sandbox;
         } catch (SetupException e) {
-            if (!finder.isInterruptedOrDiskFull()) {
+            if (!isInterruptedOrDiskFull()) {
                 // Otherwise later runs would prefer the fetched bubblewrap to one that the user installs.
                 Bubblewrap.discard(directory);
             }
@@ -94,7 +97,7 @@ final class QemuAndCompilers {
             List<Path> onPath = HostPackages.findOnPath(List.of(Qemu.PROGRAM));
             Function<Path, VmHost> trial = program -> tryQemu(program, plugin);
             Supplier<Apt.Fetched> fetch = () -> Qemu.fetch(downloads.hostApt(), cache.qemuDirectory());
-            qemuHost = finder.findOrFetch("QEMU", cached, onPath, trial, fetch);
+            qemuHost = findOrFetch("QEMU", cached, onPath, trial, fetch);
         }
         return qemuHost;
     }
@@ -120,7 +123,7 @@ final class QemuAndCompilers {
             Path cached = FetchedCompiler.gccIn(directory);
             Function<Path, Toolchain> trial = gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch());
             Supplier<Apt.Fetched> fetch = () -> FetchedCompiler.fetch(downloads.hostApt(), directory);
-            Toolchain gnu = finder.findOrFetch("compiler", cached, Compiler.onPath(), trial, fetch);
+            Toolchain gnu = findOrFetch("compiler", cached, Compiler.onPath(), trial, fetch);
             toolchain = llvm == null ? gnu : llvm.combinedWith(gnu, cache.scratch());
         }
         return toolchain;
@@ -137,7 +140,7 @@ final class QemuAndCompilers {
     }
 
     private List<Path> installedCrossCompilers() {
-        return finder.usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
+        return usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
     }
 
     private Path crossGcc() {
@@ -159,4 +162,56 @@ final class QemuAndCompilers {
         boolean wasFetched = program.startsWith(cacheDirectory) && !Files.isSymbolicLink(program);
         return wasFetched ? sandbox().withReadable(cacheDirectory) : sandbox().withProgram(program);
     }
+
+    // Picks the copy of a tool that passes its trial: the cache's, one on PATH, or a new download.
+
+    void ignorePath() {
+        usesPath = false;
+    }
+
+    private boolean usesPath() {
+        return usesPath;
+    }
+
+    /**
+     * If the cache has a copy, PATH is not tried: the user has chosen that copy, or a run has fetched it.
+     *
+     * @param trial throws {@link SetupException} if a candidate does not work
+     * @param fetch downloads the tool to {@code cached}
+     */
+    private <T> T findOrFetch(
+            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
+        List<Path> candidates = new ArrayList<>();
+        if (Files.exists(cached)) {
+            candidates.add(cached);
+        } else if (usesPath) {
+            candidates.addAll(onPath);
+        }
+        for (Path program : candidates) {
+            try {
+                return trial.apply(program);
+            } catch (SetupException e) {
+                if (isInterruptedOrDiskFull()) {
+                    throw e;
+                }
+                log.accept(name + ": passing over " + e.getMessage());
+            }
+        }
+        // Without apt nothing can be fetched. If PATH is ignored, fetch.get() reports the missing apt.
+        if (usesPath && !Apt.isAvailable()) {
+            String program = Directories.name(cached);
+            throw new SetupException(
+                    candidates.isEmpty()
+                            ? HostPackages.advice(List.of(program))
+                            : "found no working " + program + ", and no apt to fetch another");
+        }
+        downloads.report(name, fetch.get());
+        return trial.apply(cached);
+    }
+
+    /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
+    private boolean isInterruptedOrDiskFull() {
+        return stop.shouldStop() || DiskSpace.shortage(cache.root()).isPresent();
+    }
+
 }

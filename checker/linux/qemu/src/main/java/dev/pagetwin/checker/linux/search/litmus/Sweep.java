@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.Statistics;
+import java.util.ArrayList;
+import java.util.Locale;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -176,7 +181,7 @@ public final class Sweep implements Column {
     }
 
     public List<String> summaryLines() {
-        List<String> lines = SweepSummary.lines(results, phases, injectsFailures());
+        List<String> lines = describeRuns(results, phases, injectsFailures());
         lines.addAll(describeUnreportedValues());
         return lines;
     }
@@ -192,4 +197,31 @@ public final class Sweep implements Column {
         }
         return lines;
     }
+
+    private static List<String> describeRuns(LitmusResults results, SweepPhases phases, boolean injectsFailures) {
+        Statistics statistics = results.statistics();
+        List<String> lines = new ArrayList<>();
+        if (statistics.get(Counter.SCHEDULES) > 0) {
+            lines.add(String.format(
+                    Locale.ROOT,
+                    "%s, %,d on two CPUs; the calls overlapped in %,d",
+                    Phrases.count(statistics.get(Counter.SCHEDULES), "schedule"),
+                    statistics.get(Counter.ON_TWO_CPUS),
+                    statistics.get(Counter.OVERLAPPED)));
+        }
+        if (!phases.races().isEmpty()) {
+            lines.add(phases.delaysDescription());
+        } else if (results.neverOverlapped()) {
+            lines.add("to make them overlap, put delay=* next to race=");
+        }
+        if (injectsFailures) {
+            lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
+        }
+        lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
+        lines.addAll(results.describeRunsWithoutOutcome());
+        lines.addAll(results.detourNotes());
+        lines.addAll(phases.notes());
+        return lines;
+    }
+
 }

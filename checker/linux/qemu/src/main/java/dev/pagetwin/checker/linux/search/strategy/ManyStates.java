@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -27,29 +32,35 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
 
+    /** At each greater distance from the patch, a group gets this many times fewer turns. */
+    private static final int DISTANCE_FACTOR = 4;
+
+
     private final RacePlanner planner;
     private final Corpus corpus;
     private final Dice dice;
-    private final TransitionGroups groups;
     private final TryCounts<Dimension.Value> triedValues = new TryCounts<>();
     private long possibleSchedules;
+
+    private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
+    private int transitionsSeen;
+
 
     ManyStates(RacePlanner planner) {
         this.planner = planner;
         this.corpus = planner.corpus();
         this.dice = planner.dice();
-        this.groups = new TransitionGroups(planner.corpus(), planner.dice());
     }
 
     @Override
     public @Nullable Job next() {
-        List<TransitionGroups.Group> usefulGroups = groups.updateAndListUseful();
+        List<Group> usefulGroups = updateAndListUsefulGroups();
         if (usefulGroups.isEmpty()) {
             return null;
         }
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < STATES_PER_JOB; i++) {
-            Transition transition = groups.draw(usefulGroups);
+            Transition transition = drawTransition(usefulGroups);
             targets.add(inVariedState(transition));
         }
         int cpus = planner.mayUseTwoCpus() ? 2 : 1;
@@ -95,6 +106,39 @@ final class ManyStates implements Source {
         return possibleSchedules;
     }
 
+    // The groups of transitions take turns, and those nearer to the patch get more.
+
+    private List<Group> updateAndListUsefulGroups() {
+        groupNewTransitions();
+        // As the search gets nearer to the patch, groups that are further away are no longer useful.
+        Distance limit = corpus.maxUsefulDistance();
+        return groups.values().stream()
+                .filter(group -> group.distance.isWithin(limit))
+                .toList();
+    }
+
+    private void groupNewTransitions() {
+        while (transitionsSeen < corpus.novelTransitions().size()) {
+            Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
+            if (RacePlanner.mayRace(novel.transition())) {
+                GroupKey key = new GroupKey(CallOnFolio.of(novel.transition()), novel.distance());
+                Group group = groups.computeIfAbsent(key, _ -> new Group(novel.distance()));
+                group.transitions.add(novel.transition());
+            }
+        }
+    }
+
+    private Transition drawTransition(List<Group> candidates) {
+        Group group = Collections.min(candidates, Comparator.comparingDouble(Group::load));
+        group.turns++;
+        // Take the simpler of two random transitions. In a complex state, one unusual value can hide a bug that another
+        // value would show.
+        Transition first = dice.of(group.transitions);
+        Transition second = dice.of(group.transitions);
+        return first.complexity() <= second.complexity() ? first : second;
+    }
+
+
     record Target(State state, Move move, List<Move> partners) {}
 
     /** Each target has its own budget, so that a costly state cannot starve the other targets. */
@@ -131,6 +175,23 @@ final class ManyStates implements Source {
                     return;
                 }
             }
+        }
+    }
+
+    private record GroupKey(CallOnFolio call, Distance distance) {}
+
+    private static final class Group {
+        private final Distance distance;
+        private final List<Transition> transitions = new ArrayList<>();
+        private int turns;
+
+        private Group(Distance distance) {
+            this.distance = distance;
+        }
+
+        /** The group with the lowest load gets the next turn. */
+        private double load() {
+            return (turns + 1) * StrictMath.pow(DISTANCE_FACTOR, distance.ordinal());
         }
     }
 }

@@ -1,5 +1,14 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Set;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -23,17 +32,22 @@ final class RacePlanner {
     /** The first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot. */
     private static final int JOBS_ON_ONE_CPU = 5;
 
+    private static final Set<CallType> WITHOUT_MMAP_LOCK =
+            EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE);
+
+
     private final Corpus corpus;
     private final Dice dice;
-    private final RacePartners racePartners;
     private final RaceLeakChecks leakChecks;
 
     private int finishedJobs;
 
+    private final Map<PartnerKey, TryCounts<CallType>> triedPartners = new HashMap<>();
+
+
     RacePlanner(Corpus corpus, Dice dice) {
         this.corpus = corpus;
         this.dice = dice;
-        this.racePartners = new RacePartners(corpus, dice);
         this.leakChecks = new RaceLeakChecks(corpus);
     }
 
@@ -54,11 +68,7 @@ final class RacePlanner {
     }
 
     static boolean mayRace(Transition transition) {
-        return transition.hasCall() && !transition.call().has(Arg.ERROR) && RacePartners.mayRace(transition.move());
-    }
-
-    List<Move> partners(Source source, Transition transition, State state) {
-        return racePartners.choose(source, transition, state);
+        return transition.hasCall() && !transition.call().has(Arg.ERROR) && isRaceable(transition.move());
     }
 
     void learn(JobResult result) {
@@ -85,4 +95,76 @@ final class RacePlanner {
         }
         return byRace.values();
     }
+
+    // Chooses the partners of a tested call, the calls to race against it: at most one for each Role.
+
+    List<Move> partners(Source source, Transition transition, State state) {
+        List<Move> candidates = movesOnSamePages(transition.move(), state);
+        List<Move> partners = new ArrayList<>();
+        for (Role role : Role.values()) {
+            List<Move> moves =
+                    candidates.stream().filter(move -> hasRole(move, role)).toList();
+            List<CallType> types = moves.stream().map(Move::type).toList();
+            TryCounts<CallType> tries = triedPartners.computeIfAbsent(
+                    new PartnerKey(source, role, transition.reach().path()), _ -> new TryCounts<>());
+            List<CallType> leastTried = tries.takeLeastTried(types, 1);
+            if (!leastTried.isEmpty()) {
+                Move firstOfThatType = moves.get(types.indexOf(leastTried.get(0)));
+                partners.add(firstOfThatType);
+            }
+        }
+        return partners;
+    }
+
+    private List<Move> movesOnSamePages(Move tested, State state) {
+        boolean usesHeadPage = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN;
+        Part samePart = usesHeadPage ? Part.HEAD : tested.part();
+        List<Move> moves = new ArrayList<>();
+        List<Move> possibleMoves =
+                AvailableMoves.of(corpus.kernels().features(), state).all();
+        for (Move move : dice.shuffled(possibleMoves)) {
+            boolean isSystemCallOnWholeFolio =
+                    move.part() == Part.WHOLE && !move.type().isMemoryAccess();
+            boolean overlaps = move.part() == samePart || isSystemCallOnWholeFolio;
+            if (!overlaps || !isRaceable(move)) {
+                continue;
+            }
+            if (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4)) {
+                moves.add(move);
+            }
+        }
+        return moves;
+    }
+
+    private static boolean isRaceable(Move move) {
+        return !move.hasInjectedFailure() && !move.has(CallRow.Flag.RARE);
+    }
+
+    private boolean hasRole(Move move, Role role) {
+        return switch (role) {
+            case CONTENDS_FOR_PAGES -> move.has(CallRow.Flag.CONTENDS);
+            case REMOVES_PAGES_WITHOUT_MMAP_LOCK -> WITHOUT_MMAP_LOCK.contains(move.type());
+            case RUNS_PATCH -> corpus.nearestDistanceOf(move) == Distance.AT_PATCH;
+            case CHANGES_PAGES ->
+                move.has(CallRow.Flag.DESTRUCTIVE)
+                        || !CallTable.row(move.type()).family().isEmpty();
+            case ANY -> true;
+        };
+    }
+
+
+    /** Why a call is worth racing against. */
+    private enum Role {
+        CONTENDS_FOR_PAGES,
+        REMOVES_PAGES_WITHOUT_MMAP_LOCK,
+        RUNS_PATCH,
+        /**
+         * The call discards the state of its pages, or is in one of the call table's families, such as swap or uffd.
+         */
+        CHANGES_PAGES,
+        ANY
+    }
+
+    /** {@code path} is a hash of the tested call's path through the patch. */
+    private record PartnerKey(Source source, Role role, int path) {}
 }

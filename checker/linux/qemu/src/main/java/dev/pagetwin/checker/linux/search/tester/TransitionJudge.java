@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.search.tester;
 
+import dev.pagetwin.checker.linux.oracle.Failure;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -35,20 +39,15 @@ final class TransitionJudge {
     /** Counted from 1. */
     private final int callNumber;
 
-    private final Verdicts verdicts;
-    private final PageComparison pageComparison;
-
     TransitionJudge(Worker worker, Program stateProgram, int callNumber) {
         this.worker = worker;
         this.stateProgram = stateProgram;
         this.callNumber = callNumber;
-        this.verdicts = new Verdicts(worker, stateProgram);
-        this.pageComparison = new PageComparison(worker, callNumber);
     }
 
     void addUnbuiltState(Transition withoutCall, Outcome tested) {
         MeteredKernel base = worker.base();
-        Result result = verdicts.judge(tested, base == null ? null : base.enter(stateProgram));
+        Result result = judge(tested, base == null ? null : base.enter(stateProgram));
         addToResult(withoutCall.withResult(result), Code.NONE, NO_DIGEST);
     }
 
@@ -56,7 +55,7 @@ final class TransitionJudge {
         Outcome tested = call.outcome;
         // A call that built the state may still have run changed code, and so have broken this call.
         boolean mayRegress = Regression.needsRunOnBase(tested, callNumber) && hasAnyCallRunPatch(tested);
-        Result result = verdicts.judgeAndConsultBase(tested, mayRegress);
+        Result result = judgeAndConsultBase(tested, mayRegress);
         // PASSED would claim that the pages were checked.
         Result recorded = result == Result.PASSED ? Result.MISSED_PATCH : result;
         addToResult(call.transition.withResult(recorded), call.code, NO_DIGEST);
@@ -74,7 +73,7 @@ final class TransitionJudge {
         Outcome tested = runReadBackAfter(program, call);
         List<PageState> pages = reportsPages ? behaviourOf(program, tested).pages() : List.of();
 
-        Result result = verdicts.judgeAndConsultBase(tested, mayShowRegression(call, tested));
+        Result result = judgeAndConsultBase(tested, mayShowRegression(call, tested));
         addReadBackToResult(call, result, call.transition.reach(), pages, needsDigest);
         return tested;
     }
@@ -95,10 +94,10 @@ final class TransitionJudge {
 
         // The base has not read the pages back, so if anything looks wrong, it runs the whole program.
         boolean looksWrong = mayShowRegression(call, tested) || onBase.failure() != null;
-        Result result = verdicts.judgeAndConsultBase(tested, looksWrong);
+        Result result = judgeAndConsultBase(tested, looksWrong);
         Transition transition = addReadBackToResult(call, result, patchPartsRun, testedBehaviour.pages(), needsDigest);
         if (result == Result.PASSED && onBase.isPaused()) {
-            pageComparison.recordIfDifferent(transition, call.after, tested, onBase);
+            recordPagesIfDifferent(transition, call.after, tested, onBase);
         }
         return tested;
     }
@@ -108,7 +107,7 @@ final class TransitionJudge {
         MeteredKernel.Observed tested = observe(worker.tested(), program);
         MeteredKernel.Observed onBase = observe(base, program);
         List<PageState> pages = tested.behaviour().pages();
-        Transition transition = call.transition.withResult(verdicts.judge(tested.outcome(), onBase.outcome()));
+        Transition transition = call.transition.withResult(judge(tested.outcome(), onBase.outcome()));
         // A run that has failed or ended early lacks some observations, so only complete runs are compared.
         if (tested.outcome().isCompleted() && onBase.outcome().isCompleted()) {
             List<Behaviour.Difference> differences = tested.behaviour().differencesFrom(onBase.behaviour());
@@ -117,7 +116,7 @@ final class TransitionJudge {
                 patchPartsRun = plusOldCodeRun(patchPartsRun, onBase.outcome().trace(), /* differs= */ false);
             }
             transition = call.transition.withObservations(Result.COMPARED, patchPartsRun, pages, differences);
-            pageComparison.recordIfDifferent(transition, call.after, tested.outcome(), onBase.outcome());
+            recordPagesIfDifferent(transition, call.after, tested.outcome(), onBase.outcome());
         }
         addToResult(transition, call.code, call.after.stateDigest(pages));
         return tested.outcome();
@@ -172,4 +171,67 @@ final class TransitionJudge {
             worker.count(Counter.TRANSITIONS, 1);
         }
     }
+
+    /**
+     * Compares the pages that a call leaves with those on the base. A difference need not be a bug: it is recorded so
+     * that later tests can start from it.
+     *
+     * @param callNumber counted from 1
+     */
+    private void recordPagesIfDifferent(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
+        ComparablePages ourView = pageProperties(ours);
+        ComparablePages baseView = pageProperties(theirs);
+        List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
+        if (differing.isEmpty() || !Transition.canCompareKernelsAfter(List.of(transition.move()))) {
+            return;
+        }
+        // This digest covers both kernels: the state on the kernel under test, and the pages that a process sees on the
+        // base.
+        String digestOfBothStates = Digest.of(
+                after.stateDigest(transition.pages()), baseView.visible().toString());
+        worker.result()
+                .pageDifferences()
+                .add(new JobResult.PageDifference(
+                        transition.after(),
+                        differing,
+                        List.copyOf(baseView.ofAnyPage()),
+                        digestOfBothStates,
+                        transition.steps(),
+                        transition.ranPatch()));
+    }
+
+    /** Includes what the QEMU plugin reads from kernel structures only if it can read the same ones in both kernels. */
+    private ComparablePages pageProperties(Outcome outcome) {
+        ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
+        return worker.kernels().canReadSameStructures() ? properties : properties.visibleOnly();
+    }
+
+    // Decides whether a program has passed, and adds its failures and regressions to the job's result.
+
+    private Result judgeAndConsultBase(Outcome tested, boolean looksWrong) {
+        MeteredKernel base = looksWrong || tested.failure() != null ? worker.base() : null;
+        return judge(tested, base == null ? null : base.run(stateProgram, tested.program()));
+    }
+
+    /** A regression is reported, but does not make the result FAILED, since it is confirmed only later. */
+    private Result judge(Outcome tested, @Nullable Outcome onBase) {
+        worker.reportFailures(/* earlier= */ List.of(), tested, onBase);
+        if (mayShowSecurityBug(tested) || (onBase != null && mayShowSecurityBug(onBase))) {
+            // This result keeps the call out of all reports.
+            return Result.FAILED_PRIVATELY;
+        }
+        if (tested.failure() != null) {
+            return Result.FAILED;
+        }
+        if (onBase != null) {
+            worker.checkForRegression(tested, onBase);
+        }
+        return tested.isPaused() ? Result.PASSED : Result.ABANDONED;
+    }
+
+    private static boolean mayShowSecurityBug(Outcome outcome) {
+        return outcome.failures().stream().anyMatch(Failure::mayBeSecurityBug);
+    }
+
+
 }

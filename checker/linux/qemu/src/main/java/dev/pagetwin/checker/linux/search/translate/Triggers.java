@@ -1,5 +1,13 @@
 package dev.pagetwin.checker.linux.search.translate;
 
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.ArrayList;
+import java.util.function.BiPredicate;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -55,7 +63,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         switch (op) {
             case Fault step -> {
                 // A write is used where possible, since a read would map the zero page.
-                CallType access = mappings().isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
+                CallType access = isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
                 script.add(script.callOn(access, step.mm(), step.va(), /* len= */ 1));
             }
             case Large.Fault step -> provokeLargeFault(step.mm(), step.va(), step.order());
@@ -71,11 +79,11 @@ record Triggers(Script script, Capabilities kernel, Action action) {
                 script.expect(action, StepEffect.Kind.PMD);
             }
             case Migrate.Isolate step ->
-                provokeMigrationOrSplit(firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page())));
+                provokeMigrationOrSplit(firstRangeOrThrow(rangesMappingFolioOf(step.page())));
             case Ksm.Merge step -> {
                 // Offer both pages to KSM: the page that stays, and the page that is merged into it.
                 script.add(
-                        script.callOn(CallType.KSM, firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page()))));
+                        script.callOn(CallType.KSM, firstRangeOrThrow(rangesMappingFolioOf(step.page()))));
                 script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
             }
             default -> {
@@ -87,17 +95,17 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     private boolean tryProvokeSwapStep(Op op) throws Untranslatable {
         switch (op) {
-            case Reclaim.AddToSwap step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
-            case Reclaim.Isolate step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
-            case Pageout.Isolate step -> provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
+            case Reclaim.AddToSwap step -> provokeReclaim(rangesMappingFolioOf(step.page()));
+            case Reclaim.Isolate step -> provokeReclaim(rangesMappingFolioOf(step.page()));
+            case Pageout.Isolate step -> provokeReclaim(rangesMappingFolioOf(step.page()));
             case LazyFree.Discard step ->
                 provokeReclaim(List.of(new Range(step.mm().index(), step.va().index(), /* len= */ 1)));
-            case Batch.Discard step -> provokeReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
+            case Batch.Discard step -> provokeReclaim(List.of(rangeOfFolioAt(step.mm(), step.va())));
             case Batch.Free step ->
-                script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
+                script.add(script.callOn(CallType.FREE, rangeOfFolioAt(step.mm(), step.va())));
             case Readahead step -> {
                 List<Range> usersOfSlot =
-                        mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
+                        rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va));
                 script.add(script.callOn(CallType.WILLNEED, firstRangeOrThrow(usersOfSlot)));
             }
             default -> {
@@ -108,7 +116,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     }
 
     private void provokeLargeFault(MmId mm, Va va, int order) throws Untranslatable {
-        if (!mappings().isWritable(mm, va)) {
+        if (!isWritable(mm, va)) {
             throw action.cannotBeCaused("only a write allocates a large folio");
         }
         int realOrder = script.realOrder(order);
@@ -191,7 +199,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         for (Range range : ranges) {
             script.add(script.callOn(CallType.INSPECT, range));
             boolean modelKeepsPages =
-                    action.isFinished() && mappings().isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));
+                    action.isFinished() && isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));
             if (!modelKeepsPages) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
@@ -200,7 +208,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     /** Undoes the real reclaim where it may have taken more pages than the model's. */
     private void faultInPagesThatModelKeeps() throws Untranslatable {
-        List<Range> stillMappedInModel = mappings().rangesWhere(mappings()::isMappedAfterwards);
+        List<Range> stillMappedInModel = rangesWhere(this::isMappedAfterwards);
         for (Range range : stillMappedInModel) {
             script.add(script.callOn(CallType.POPULATE_READ, range));
         }
@@ -223,7 +231,54 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return ptesPerBlock > 1;
     }
 
-    private ActionMappings mappings() {
-        return new ActionMappings(action);
+    // A call needs addresses, so these find the ones that map a page or a swap slot around the action.
+
+    private List<Range> rangesMappingFolioOf(Pfn page) {
+        List<Pfn> folio = action.before().pagesOf(page);
+        return rangesWhere((mm, va) ->
+                action.before().mm(mm).ptes().get(va) instanceof Pte.Present pte && folio.contains(pte.page()));
     }
+
+    private Range rangeOfFolioAt(MmId mm, Va va) {
+        Range singlePage = new Range(mm.index(), va.index(), 1);
+        Pfn page = action.before().mm(mm).page(va);
+        if (page == null) {
+            return singlePage;
+        }
+        // The ranges ascend, so the first that ends after the address contains it.
+        return rangesMappingFolioOf(page).stream()
+                .filter(range -> range.mm() == mm.index() && range.va() + range.len() > va.index())
+                .findFirst()
+                .orElse(singlePage);
+    }
+
+    private List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
+        List<Range> ranges = new ArrayList<>();
+        for (MmId mm : action.before().mms().keys()) {
+            ranges.addAll(Script.ranges(mm.index(), action.before().bounds().vas(), va -> test.test(mm, Va.of(va))));
+        }
+        return ranges;
+    }
+
+    private boolean isMappedAfterwards(MmId mm, Va va) {
+        return action.after().mm(mm).page(va) != null;
+    }
+
+    private boolean isWritable(MmId mm, Va va) {
+        return action.before().mm(mm).vmas().at(va).prot().writable();
+    }
+
+    /** For an anonymous page the PTE records the slot, and for a file page the page cache does. */
+    private boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
+        Machine machine = action.before();
+        var vma = machine.mm(mm).vmas().get(va);
+        Offset offset = vma == null ? null : vma.offset();
+        if (offset == null) {
+            return machine.mm(mm).ptes().get(va) instanceof Pte.Swap pte
+                    && pte.slot().equals(slot);
+        }
+        return machine.file().entries().get(offset) instanceof FileEntry.Swapped entry
+                && entry.slot().equals(slot);
+    }
+
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
+import java.util.Optional;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
@@ -93,10 +95,6 @@ public final class PatchCoverage {
             }
         }
         return names;
-    }
-
-    public List<String> pageTableLayoutAdvice() {
-        return new LayoutAdvice(tree, hunks).notes();
     }
 
     /** Leaves out changes to a Makefile, since their probes are whole files. */
@@ -206,4 +204,32 @@ public final class PatchCoverage {
         lines.forEach(line -> HunkProbes.probeOfLine(hunks, line).addInstructionsTo(instructions));
         return instructions;
     }
+
+    /** Advises a second run with another {@link PageTableLayout}, if changed code behaves differently under it. */
+    public List<String> pageTableLayoutAdvice() {
+        List<String> notes = new ArrayList<>();
+        for (PageTableLayout layout : PageTableLayout.values()) {
+            firstLineDependingOn(layout).ifPresent(line -> notes.add(line + " " + layout.advice()));
+        }
+        return notes;
+    }
+
+    private Optional<SourceLine> firstLineDependingOn(PageTableLayout layout) {
+        for (HunkProbes hunk : hunks) {
+            boolean hasChangedCode = hunk.isInCOrAssembly() && !hunk.lines().isEmpty();
+            if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.enabledOptions())) {
+                return Optional.of(
+                        new SourceLine(hunk.path(), hunk.lines().get(0).line()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<String> wordsOfHunk(String path, Series.Hunk hunk) {
+        List<String> words = new ArrayList<>(tree.patchedFile(path).words(hunk.newFirst(), hunk.newLast()));
+        words.addAll(tree.unpatchedFile(path).words(hunk.oldFirst(), hunk.oldLast()));
+        tree.functionAt(path, hunk.newFirst()).ifPresent(function -> words.add(function.name()));
+        return words;
+    }
+
 }

@@ -1,10 +1,13 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalInt;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
-import dev.pagetwin.checker.linux.series.coverage.source.HunkFilter;
 import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
@@ -21,8 +24,6 @@ final class SourceHunks {
     private final SourceFile after;
     private final boolean fileIsBuilt;
 
-    private final HunkFilter filter;
-
     SourceHunks(Series.FileChange change, PatchedTree tree, Probes probes) {
         this.change = change;
         this.probes = probes;
@@ -31,15 +32,10 @@ final class SourceHunks {
         this.before = before;
         this.after = after;
         this.fileIsBuilt = tree.compiledPaths().contains(change.path());
-        this.filter = new HunkFilter(change, before, after);
-    }
-
-    boolean changesCode() {
-        return filter.changesCode();
     }
 
     List<HunkProbes> hunks() {
-        Set<Integer> indexesToTest = filter.indexesToTest();
+        Set<Integer> indexesToTest = indexesToTest();
         List<HunkProbes> hunks = new ArrayList<>();
         for (int i = 0; i < change.hunks().size(); i++) {
             Series.Hunk hunk = change.hunks().get(i);
@@ -59,10 +55,9 @@ final class SourceHunks {
     }
 
     private HunkProbes probesOfDeletion(Series.Hunk hunk) {
-        DeletionProbes deletions = new DeletionProbes(before, after, probes);
-        Probe probe = fileIsBuilt ? deletions.probeOf(hunk) : Probe.FILE_NOT_BUILT;
+        Probe probe = fileIsBuilt ? probeOfDeletion(hunk) : Probe.FILE_NOT_BUILT;
         // The probe is chosen for the line after the deletion, but the report may name the line before it.
-        ProbedLine standIn = probedLine(hunk.newFirst(), probe).reportedAt(deletions.reportedLine(hunk));
+        ProbedLine standIn = probedLine(hunk.newFirst(), probe).reportedAt(reportedLineOfDeletion(hunk));
         return HunkProbes.ofStandInLine(change, hunk, standIn);
     }
 
@@ -135,4 +130,113 @@ final class SourceHunks {
         }
         return new ProbedLine(line, probe, /* folded= */ false);
     }
+
+    // Chooses the Probe for a hunk that only deletes, from the code that remains. The newFirst() of such a hunk is the
+    // line after the deletion.
+
+    private Probe probeOfDeletion(Series.Hunk hunk) {
+        List<Unit> deleted = before.unitIndexesOnLines(hunk.oldFirst(), hunk.oldLast())
+                .mapToObj(before.units()::get)
+                .toList();
+        // Assembly has no blocks, so isInsideCode() cannot tell that a deleted instruction was inside code.
+        boolean deletesAssembly =
+                after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
+        if (deletesAssembly || isInsideCode(hunk.newFirst())) {
+            return probes.probeOfCodeAround(after, hunk.newFirst());
+        }
+        // A deleted definition leaves something to test only if its name is still in use.
+        return Probe.union(
+                deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
+    }
+
+    private boolean isInsideCode(int line) {
+        OptionalInt nextIndex =
+                after.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
+        if (nextIndex.isEmpty()) {
+            return false;
+        }
+        int index = nextIndex.getAsInt();
+        Unit next = after.units().get(index);
+        boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
+        boolean inUnit = next.first() < line;
+        List<Unit> unitsOfFunction = after.functionAroundUnit(index);
+        boolean inFunction = unitsOfFunction.stream().anyMatch(unit -> unit.first() < line);
+        return inUnit || inBlock || inFunction;
+    }
+
+    /**
+     * The line before the deletion, unless that is the head of a branch or loop, which runs even when its body does
+     * not.
+     */
+    private int reportedLineOfDeletion(Series.Hunk hunk) {
+        // For a hunk that adds no line, a diff gives the line before the deletion as the start.
+        int previous = Math.max(1, hunk.newStart());
+        boolean followsHead = after.unitIndexesOnLines(previous, previous)
+                .anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
+        return followsHead ? hunk.newFirst() : previous;
+    }
+
+    // Tells which hunks of a C or assembly file need no test: those of a deleted file, those that change only comments,
+    // layout or the name of a static function, and structural ones in a function with a real change.
+
+    boolean changesCode() {
+        return !before.words().equals(after.words());
+    }
+
+    private Set<Integer> indexesToTest() {
+        // A file that the series deletes is empty afterwards, and has nothing to run.
+        boolean hasNewCode = changesCode() && !change.after().isEmpty();
+        Map<String, String> renames = renamedFunctions();
+        Set<Integer> indexes = new HashSet<>();
+        for (int i = 0; i < change.hunks().size(); i++) {
+            if (hasNewCode && !onlySupportsOtherHunk(change.hunks().get(i)) && changesTokens(i, renames)) {
+                indexes.add(i);
+            }
+        }
+        return indexes;
+    }
+
+    /** A function that was really deleted maps to its own name. */
+    private Map<String, String> renamedFunctions() {
+        // A function counts as renamed if its name has vanished, and a function with a new name has the same body.
+        Map<List<String>, String> addedByBody = new HashMap<>();
+        after.functionsMissingFrom(before).forEach((name, body) -> addedByBody.put(body, name));
+        Map<String, String> renames = new HashMap<>();
+        before.functionsMissingFrom(after)
+                .forEach((name, body) -> renames.put(name, addedByBody.getOrDefault(body, name)));
+        return renames;
+    }
+
+    /** Compares up to the next hunk, since a hunk that opens or closes a comment changes the lines after it too. */
+    private boolean changesTokens(int index, Map<String, String> renames) {
+        List<Series.Hunk> hunks = change.hunks();
+        boolean isLast = index + 1 == hunks.size();
+        int oldLast = isLast ? Integer.MAX_VALUE : hunks.get(index + 1).oldFirst() - 1;
+        int newLast = isLast ? Integer.MAX_VALUE : hunks.get(index + 1).newFirst() - 1;
+        List<String> oldWords = before.words(hunks.get(index).oldFirst(), oldLast).stream()
+                .map(word -> renames.getOrDefault(word, word))
+                .toList();
+        return !oldWords.equals(after.words(hunks.get(index).newFirst(), newLast));
+    }
+
+    private boolean onlySupportsOtherHunk(Series.Hunk hunk) {
+        SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
+        if (function == null || !isStructural(hunk)) {
+            return false;
+        }
+        for (Series.Hunk other : change.hunks()) {
+            boolean inFunction = function.first() <= other.newFirst() && other.newFirst() <= function.last();
+            if (inFunction && !isStructural(other)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isStructural(Series.Hunk hunk) {
+        return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
+                && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
+    }
+
+
 }

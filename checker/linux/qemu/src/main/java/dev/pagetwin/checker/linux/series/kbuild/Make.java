@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import java.util.ArrayList;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
@@ -34,9 +35,23 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
 
     private static final List<String> NO_ENVIRONMENT = List.of();
 
+    /** The constant time, user and host make builds reproducible. */
+    private static final List<String> VARIABLES = List.of(
+            "ARCH=arm64",
+            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP. The -D option tells cached-headers where the flags
+            // that all files share end.
+            "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
+            "KAFLAGS=-g $(PREFIX_MAP)",
+            "HOSTCFLAGS=-O1 -pipe",
+            "KBUILD_BUILD_TIMESTAMP=2026-01-01",
+            "KBUILD_BUILD_USER=pagetwin",
+            "KBUILD_BUILD_HOST=pagetwin",
+            "KBUILD_BUILD_VERSION=1");
+
+
     /** Part of a kernel's cache key, since they affect the built kernel. */
     static String variablesAndScripts() {
-        return MakeCommands.VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
+        return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
 
     static String resource(String name) {
@@ -44,12 +59,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     }
 
     void configure(String target, Path request) throws IOException {
-        List<String> command = commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target);
+        List<String> command = makeCommand("KCONFIG_ALLCONFIG=" + request, target);
         requireNoError(runner().run(NO_ENVIRONMENT, command, "configuring"));
     }
 
     void prepare() throws IOException {
-        requireNoError(runner().run(NO_ENVIRONMENT, commandLines().makeCommand("prepare"), "generating headers"));
+        requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("prepare"), "generating headers"));
     }
 
     /**
@@ -80,7 +95,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     }
 
     private int compileAllAndLink(List<String> outdatedStems) throws IOException {
-        MakeOutput output = requireNoError(runWithTimeEstimate(commandLines().makeCommand("Image"), outdatedStems));
+        MakeOutput output = requireNoError(runWithTimeEstimate(makeCommand("Image"), outdatedStems));
         requireKernel(output);
         return output.startedObjects().size();
     }
@@ -90,7 +105,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
      * contents of the {@code edited} files may have changed since the last Image.
      */
     int relink(Set<String> edited) throws IOException {
-        List<String> command = commandLines().replayCommand(REPLAY_AND_LINK, edited);
+        List<String> command = replayCommand(REPLAY_AND_LINK, edited);
         MakeOutput output = runner().run(NO_ENVIRONMENT, command, "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return buildImage(edited);
@@ -121,7 +136,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     }
 
     private MakeOutput replayOrRunWholeMake(List<String> environment, String phase) throws IOException {
-        List<String> command = commandLines().replayCommand(REPLAY_OWN_DIRECTORIES, filesUnderTest);
+        List<String> command = replayCommand(REPLAY_OWN_DIRECTORIES, filesUnderTest);
         MakeOutput replayed = runner().run(environment, command, phase);
         // A replay does not regenerate headers, so its error may be false.
         return replayed.hasError() ? runWholeMake(environment, phase) : replayed;
@@ -134,7 +149,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     private MakeOutput runWholeMake(List<String> environment, String phase) throws IOException {
         discardRecordedSubMakes();
         // With -k, make goes on after a skipped file.
-        return requireNoError(runner().run(environment, commandLines().makeCommand("-k", "Image"), phase));
+        return requireNoError(runner().run(environment, makeCommand("-k", "Image"), phase));
     }
 
     private void discardRecordedSubMakes() throws IOException {
@@ -147,7 +162,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
             return new MakeOutput("", /* status= */ 0);
         }
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
-        List<String> program = commandLines().commandPrefixForOutputDirectory();
+        List<String> program = commandPrefixForOutputDirectory();
         program.addAll(List.of(
                 "xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
         MakeOutput output = runner().run(NO_ENVIRONMENT, program, phase);
@@ -156,7 +171,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
     }
 
     void addDebugInfo(List<String> files) throws IOException {
-        List<String> program = commandLines().commandPrefixForOutputDirectory();
+        List<String> program = commandPrefixForOutputDirectory();
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.PARALLEL_JOBS));
         program.addAll(files);
         List<String> stems =
@@ -176,10 +191,6 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
         return new BuildRunner(workspace, tools, filesUnderTest, progress);
     }
 
-    MakeCommands commandLines() {
-        return new MakeCommands(workspace, tools);
-    }
-
     private MakeOutput requireNoError(MakeOutput output) throws IOException {
         if (output.hasError()) {
             throw output.toException(runner().saveLog(output));
@@ -197,4 +208,43 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
             }
         }
     }
+
+    // The command lines put cached-headers in place of the compiler, and sub-make in place of make.
+
+    private List<String> makeCommand(String... arguments) {
+        List<String> make =
+                new ArrayList<>(List.of("make", "-j" + BuildProgress.PARALLEL_JOBS, "--no-print-directory"));
+        make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
+        make.addAll(tools.kbuildVariables());
+        make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
+        // Keep the workspace's path out of the debug information, so that the kernel is the same wherever it is built.
+        make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
+        make.addAll(VARIABLES);
+        make.addAll(List.of(arguments));
+        return make;
+    }
+
+    /**
+     * {@code mode} is {@code --visit} to rebuild the directories that contain the files, or {@code --relink} to rebuild
+     * those whose objects depend on them and then link.
+     */
+    private List<String> replayCommand(String mode, Set<String> files) {
+        List<String> command = commandPrefixForOutputDirectory();
+        command.addAll(List.of(subMake().toString(), mode));
+        command.addAll(files);
+        return command;
+    }
+
+    private List<String> commandPrefixForOutputDirectory() {
+        return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+    }
+
+    private Path compilerWrapper() {
+        return workspace.directory().resolve("cached-headers");
+    }
+
+    private Path subMake() {
+        return workspace.directory().resolve("sub-make");
+    }
+
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
+import java.util.regex.Pattern;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -18,6 +19,12 @@ final class DeclarationBuilder {
     /** The attributes with which even an unused declaration affects the object. */
     private static final Set<String> ATTRIBUTES_WITH_EFFECT = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
+
+    /** How BUG and WARN put their line into the bug table: {@code 14472b - .; .short 123;}. */
+    private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
+
+    private static final Pattern COUNTER_AS_VALUE = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
+
 
     private final String file;
 
@@ -105,10 +112,10 @@ final class DeclarationBuilder {
     void addLiteral(String literal) {
         if (nesting.isDirectlyInAsm()) {
             // The literal is the text of an asm statement, or a constraint or clobber.
-            usesCounter |= InlineAssembly.usesCounterAsValue(literal);
+            usesCounter |= asmUsesCounterAsValue(literal);
             // BUG and WARN write their line number into this text. Make it relative to the declaration's first line, so
             // that a function which has only moved keeps the same text.
-            append(literal.contains("__bug_table") ? InlineAssembly.withRelativeBugLine(literal, firstLine) : literal);
+            append(literal.contains("__bug_table") ? withRelativeBugLine(literal, firstLine) : literal);
             return;
         }
         if (nesting.isInAttributeArguments()) {
@@ -177,4 +184,20 @@ final class DeclarationBuilder {
                 usesCounter || counterInName,
                 new Declaration.Lines(file, firstLine, lastLine));
     }
+
+    /** At the end of a label, the counter only makes the label unique. */
+    private static boolean asmUsesCounterAsValue(String assembly) {
+        return assembly.contains(Preprocessed.COUNTER)
+                && COUNTER_AS_VALUE.matcher(assembly).find();
+    }
+
+    /** A function that has only moved then keeps its text, and {@link MovedLines} corrects the number in the object. */
+    private static String withRelativeBugLine(String assembly, int firstLine) {
+        return BUG_LINE.matcher(assembly).replaceAll(match -> {
+            int line = Integer.parseInt(String.valueOf(match.group(2)));
+            // For example, ".short 123;" becomes ".short +3".
+            return "$1+" + (line - firstLine);
+        });
+    }
+
 }

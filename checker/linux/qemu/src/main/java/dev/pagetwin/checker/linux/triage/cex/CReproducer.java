@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
+import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import java.util.regex.Pattern;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.CSources;
@@ -31,6 +35,9 @@ public final class CReproducer {
 
     /** The counters of what the model can leak: saved tags, which come from kmalloc-128, swap slots and pages. */
     private static final List<LeakCounter> MODEL_LEAK_COUNTERS = LeakCounter.ofSavedTagsSlotsAndPages(MODEL_PAGE_SIZE);
+
+    private static final Pattern WHOLE_TAGS = Pattern.compile("[0-9a-f]+");
+
 
     private CReproducer() {}
 
@@ -108,7 +115,7 @@ public final class CReproducer {
     private static boolean couldExposeOtherOwner(Counterexample cex) {
         return cex.divergence().leaksInformation()
                 || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
-                || ShortenedTags.mayHideForeignTag(cex)
+                || mayHideForeignTag(cex)
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance);
     }
 
@@ -133,4 +140,27 @@ public final class CReproducer {
     private static String executorFile(String name) {
         return CSources.EXECUTOR.body(name).replace(LICENSE, "\n");
     }
+
+    /**
+     * Decides whether a counterexample's shortened tags may hide a <i>foreign</i> tag, a wrong one other than 0, from
+     * {@link Difference#showsForeignValue}. Only the loss of a single tag, or of every tag, rules that out.
+     */
+    private static boolean mayHideForeignTag(Counterexample cex) {
+        int granules = cex.bounds().granules();
+        String oneTagLost = recordedValueAfterLosing("1" + "0".repeat(granules - 1));
+        String everyTagLost = recordedValueAfterLosing("1".repeat(granules));
+        return cex.divergence().differences().stream()
+                .filter(difference -> difference.place().endsAt("tags"))
+                .map(Difference::impl)
+                .filter(tags -> !WHOLE_TAGS.matcher(tags).matches())
+                .anyMatch(tags -> !tags.equals(oneTagLost) && !tags.equals(everyTagLost));
+    }
+
+    private static String recordedValueAfterLosing(String expectedTags) {
+        Difference loss = new Difference("tags", expectedTags, "0".repeat(expectedTags.length()));
+        Divergence divergence =
+                new Divergence(FailureClass.DIVERGENCE, /* step= */ 1, List.of(loss), /* broken= */ List.of());
+        return DivergenceSanitiser.sanitise(divergence).differences().get(0).impl();
+    }
+
 }

@@ -39,6 +39,17 @@ record ProgramShape(
     /** Weights of file mappings. Anonymous mappings have 12. */
     private static final int NO_FILES = 0, FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
 
+    private static final int COMMON = 30;
+
+    /** A call with at least this weight is left out less often. */
+    private static final int FREQUENT = 16;
+
+    private static final int STRESS_FACTOR = 3;
+
+    private static final List<CallRow> ROWS = CallTable.rows();
+    private static final List<String> FAMILIES = List.of("uffd", "vma", "swap", "sharing", "file");
+
+
     record MapWeights(int anonymous, int sharedFile, int privateFile, int droppable) {
         private static final MapWeights MOSTLY_PRIVATE_FILE = new MapWeights(1, 1, 12, 0);
 
@@ -133,13 +144,46 @@ record ProgramShape(
         if (usesGuests) {
             conditions.add(Condition.GUEST);
         }
-        int[] weights = CallWeights.draw(dice, conditions);
+        int[] weights = drawWeights(dice, conditions);
         for (CallType type : favoured) {
             boolean lacksGuest = type.isByKvmGuest() && !usesGuests;
             if (!lacksGuest && !CallTable.row(type).has(CallRow.Flag.SLOW)) {
-                weights[type.ordinal()] = Math.max(weights[type.ordinal()], CallWeights.COMMON);
+                weights[type.ordinal()] = Math.max(weights[type.ordinal()], COMMON);
             }
         }
         return weights;
     }
+
+    /**
+     * Swarm testing: of the weights in the {@link CallTable}, a program leaves out most types and stresses one family.
+     * Arrays of weights are indexed by the ordinal of the {@link CallType}.
+     */
+    private static int[] drawWeights(Dice dice, Set<Condition> conditions) {
+        int keptInEight = dice.of(1, 2, 3, 5);
+        int[] weights = new int[ROWS.size()];
+        for (CallRow row : ROWS) {
+            boolean isRareAndSkipped = row.has(CallRow.Flag.RARE) && !dice.oneIn(8);
+            int weight = isRareAndSkipped ? 0 : row.weight().forConditions(conditions);
+            int oddsInEight = weight >= FREQUENT ? keptInEight + 2 : keptInEight;
+            boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.timesOutOf(oddsInEight, 8);
+            weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
+        }
+        String family = dice.of(FAMILIES);
+        for (CallRow row : ROWS) {
+            if (row.family().equals(family)) {
+                weights[row.type().ordinal()] *= STRESS_FACTOR;
+            }
+        }
+        // Some calls test little unless the program also makes a related call.
+        addPartner(weights, CallType.FORK, CallType.EXIT, 4);
+        addPartner(weights, CallType.FORK, CallType.RECLAIM, conditions.contains(Condition.HUGETLB) ? 100 : 3);
+        addPartner(weights, CallType.DMA, CallType.PIN, 3);
+        addPartner(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
+        return weights;
+    }
+
+    private static void addPartner(int[] weights, CallType call, CallType partner, int divisor) {
+        weights[partner.ordinal()] = Math.max(weights[partner.ordinal()], weights[call.ordinal()] / divisor);
+    }
+
 }
