@@ -1,13 +1,14 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -40,7 +41,7 @@ public record Failure(
 
     public static final String RACE_SECTION = "Where the threads switch:";
 
-    static final String IN_FUNCTION = " in ";
+    private static final String IN_FUNCTION = " in ";
 
     /** The check that has noticed a failure. */
     public enum Source {
@@ -191,6 +192,40 @@ public record Failure(
                 /* leakCounter= */ null);
     }
 
+    /**
+     * Reads a failure from a counterexample file. The result has only a kind, a subject and a rule.
+     *
+     * @throws IllegalArgumentException if no kind of this source has such a title
+     */
+    public static Failure parseTitle(Source source, String title) {
+        List<Kind> kinds =
+                Stream.of(Kind.values()).filter(kind -> kind.source() == source).toList();
+        // A kind with no fixed words fits any title, so the enum declares it last among the kinds of its source.
+        for (Kind kind : kinds) {
+            if (title.equals(kind.titleWords())) {
+                return of(kind, NO_CALL, /* message= */ "");
+            }
+            String prefix = textBeforeSubject(kind);
+            if (title.startsWith(prefix) && canHaveSubject(kind)) {
+                String subject = title.substring(prefix.length());
+                String rule = ruleIn(subject, kind);
+                return ofRule(kind, subject, NO_CALL, /* message= */ "", /* detail= */ "", rule);
+            }
+        }
+        throw new IllegalArgumentException("found " + title + ", expected "
+                + kinds.stream().map(Kind::titleWords).collect(Collectors.joining(", ")));
+    }
+
+    private static boolean canHaveSubject(Kind kind) {
+        boolean isWrongValueOrPte = kind.source() == Source.OBSERVATION || kind.source() == Source.PAGE_TABLES;
+        return kind == Kind.BROKEN_PROMISE || !isWrongValueOrPte;
+    }
+
+    private static String ruleIn(String subject, Kind kind) {
+        boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
+        return namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
+    }
+
     // Classifying and comparing failures.
 
     public Source source() {
@@ -242,6 +277,13 @@ public record Failure(
         return subject.isEmpty() ? kind.titleWords() : textBeforeSubject(kind) + subject;
     }
 
+    private static String textBeforeSubject(Kind kind) {
+        if (kind.titleWords().isEmpty()) {
+            return "";
+        }
+        return kind.titleWords() + (kind.source() == Source.CRASH ? " in " : " ");
+    }
+
     public String text() {
         String atCall = call > NO_CALL ? " at call " + call : "";
         // A REPORT's title and message come from one console line, so one may start with the other.
@@ -279,52 +321,23 @@ public record Failure(
 
     /** The copy has no call, mismatch or race stacks, since no call of the first run is to blame. */
     Failure asCrashDuringLeakCheck() {
-        return new Failure(
-                kind,
-                subject,
-                NO_CALL,
-                message,
-                detail,
-                /* mismatch= */ null,
-                amount,
-                /* raceStacks= */ List.of(),
-                rule,
-                counterFile,
-                breachEvents,
-                leakCounter);
+        return with(copy -> {
+            copy.call = NO_CALL;
+            copy.mismatch = null;
+            copy.raceStacks = List.of();
+        });
     }
 
     Failure whileReading(String path) {
-        String text = CounterFileRemark.appendTo(message, path);
-        return new Failure(
-                kind,
-                subject,
-                call,
-                text,
-                detail,
-                mismatch,
-                amount,
-                /* raceStacks= */ List.of(),
-                rule,
-                CounterFileRemark.safePathOrNull(path),
-                breachEvents,
-                leakCounter);
+        return with(copy -> {
+            copy.message = CounterFileRemark.appendTo(message, path);
+            copy.counterFile = CounterFileRemark.safePathOrNull(path);
+            copy.raceStacks = List.of();
+        });
     }
 
     public Failure withCall(int otherCall) {
-        return new Failure(
-                kind,
-                subject,
-                otherCall,
-                message,
-                detail,
-                mismatch,
-                amount,
-                raceStacks,
-                rule,
-                counterFile,
-                breachEvents,
-                leakCounter);
+        return with(copy -> copy.call = otherCall);
     }
 
     Failure withLaterCrash(Failure crash) {
@@ -332,35 +345,11 @@ public record Failure(
     }
 
     public Failure withDetail(String text) {
-        return new Failure(
-                kind,
-                subject,
-                call,
-                message,
-                text,
-                mismatch,
-                amount,
-                raceStacks,
-                rule,
-                counterFile,
-                breachEvents,
-                leakCounter);
+        return with(copy -> copy.detail = text);
     }
 
     public Failure withBreachEvents(List<BreachReport.Event> events) {
-        return new Failure(
-                kind,
-                subject,
-                call,
-                message,
-                detail,
-                mismatch,
-                amount,
-                raceStacks,
-                rule,
-                counterFile,
-                events,
-                leakCounter);
+        return with(copy -> copy.breachEvents = events);
     }
 
     /** Files and JSON store a {@link #leakCounter} only by its name, as the subject. {@code pageSize} is in bytes. */
@@ -372,76 +361,56 @@ public record Failure(
     }
 
     private Failure withLeakCounter(@Nullable LeakCounter counter) {
-        return new Failure(
-                kind,
-                subject,
-                call,
-                message,
-                detail,
-                mismatch,
-                amount,
-                raceStacks,
-                rule,
-                counterFile,
-                breachEvents,
-                counter);
+        return with(copy -> copy.leakCounter = counter);
     }
 
     public Failure withRaceStacks(List<String> lines) {
+        return with(copy -> copy.raceStacks = List.copyOf(lines));
+    }
+
+    private Failure with(Consumer<Copy> change) {
+        Copy copy = new Copy(this);
+        change.accept(copy);
         return new Failure(
                 kind,
                 subject,
-                call,
-                message,
-                detail,
-                mismatch,
+                copy.call,
+                copy.message,
+                copy.detail,
+                copy.mismatch,
                 amount,
-                List.copyOf(lines),
+                copy.raceStacks,
                 rule,
-                counterFile,
-                breachEvents,
-                leakCounter);
+                copy.counterFile,
+                copy.breachEvents,
+                copy.leakCounter);
     }
 
-    /**
-     * Reads a failure from a counterexample file. The result has only a kind, a subject and a rule.
-     *
-     * @throws IllegalArgumentException if no kind of this source has such a title
-     */
-    public static Failure parseTitle(Source source, String title) {
-        List<Kind> kinds =
-                Stream.of(Kind.values()).filter(kind -> kind.source() == source).toList();
-        // A kind with no fixed words fits any title, so the enum declares it last among the kinds of its source.
-        for (Kind kind : kinds) {
-            if (title.equals(kind.titleWords())) {
-                return of(kind, NO_CALL, /* message= */ "");
-            }
-            String prefix = textBeforeSubject(kind);
-            if (title.startsWith(prefix) && canHaveSubject(kind)) {
-                String subject = title.substring(prefix.length());
-                String rule = ruleIn(subject, kind);
-                return ofRule(kind, subject, NO_CALL, /* message= */ "", /* detail= */ "", rule);
-            }
+    /** The components that a copy may change. */
+    private static final class Copy {
+        int call;
+        String message;
+        String detail;
+        Violation.@Nullable Mismatch mismatch;
+        List<String> raceStacks;
+
+        @Nullable
+        String counterFile;
+
+        List<BreachReport.Event> breachEvents;
+
+        @Nullable
+        LeakCounter leakCounter;
+
+        Copy(Failure original) {
+            call = original.call;
+            message = original.message;
+            detail = original.detail;
+            mismatch = original.mismatch;
+            raceStacks = original.raceStacks;
+            counterFile = original.counterFile;
+            breachEvents = original.breachEvents;
+            leakCounter = original.leakCounter;
         }
-        throw new IllegalArgumentException("found " + title + ", expected "
-                + kinds.stream().map(Kind::titleWords).collect(Collectors.joining(", ")));
     }
-
-    private static String textBeforeSubject(Kind kind) {
-        if (kind.titleWords().isEmpty()) {
-            return "";
-        }
-        return kind.titleWords() + (kind.source() == Source.CRASH ? " in " : " ");
-    }
-
-    private static boolean canHaveSubject(Kind kind) {
-        boolean isWrongValueOrPte = kind.source() == Source.OBSERVATION || kind.source() == Source.PAGE_TABLES;
-        return kind == Kind.BROKEN_PROMISE || !isWrongValueOrPte;
-    }
-
-    private static String ruleIn(String subject, Kind kind) {
-        boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
-        return namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
-    }
-
 }
