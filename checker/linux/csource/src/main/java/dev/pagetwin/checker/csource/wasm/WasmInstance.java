@@ -25,7 +25,9 @@ public final class WasmInstance {
     @FunctionalInterface
     public interface ImportHandler {
         /**
-         * 32-bit arguments are sign-extended. The result is truncated to the C type; a {@code _Bool} must be 0 or 1.
+         * Cast a 32-bit argument to {@code int}: Endive's compiled code sign-extends it, but its interpreter may not,
+         * so the two give different longs for an address above 2 GiB. The result is truncated to the C type; a
+         * {@code _Bool} must be 0 or 1.
          */
         long handle(long[] arguments);
     }
