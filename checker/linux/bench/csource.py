@@ -27,5 +27,10 @@ def code_only(text):
     return re.sub(NOT_CODE, lambda match: re.sub('.', ' ', match[0]), text)
 
 
+def uncommented(text):
+    """Removes block comments and the blanks before them, but keeps literals. Each line stays in its place."""
+    return re.sub(r'(?s)("(?:\\.|[^"\\\n])*")|[ \t]*/\*.*?\*/', lambda m: m[1] or '\n' * m[0].count('\n'), text)
+
+
 def function_names(text):
     return [syscall or function for syscall, function in re.findall(FUNCTION, code_only(text))]

@@ -7,11 +7,6 @@ import csource
 from cases import BadInput
 
 
-def uncommented(text):
-    """Each line stays in its place."""
-    return re.sub(r'(?s)("(?:\\.|[^"\\\n])*")|[ \t]*/\*.*?\*/', lambda m: m[1] or '\n' * m[0].count('\n'), text)
-
-
 def definition(code, name):
     """A function's lines that are not blank, as (number, text)."""
     match = csource.find_function(code, name)
@@ -59,7 +54,7 @@ def removed_functions(old_code, code):
 
 def revert_file(old_code, text, functions, removed):
     """Other lines keep their comments, so the patch is as small as the fix."""
-    code, lines, called = uncommented(text), text.split('\n'), set()
+    code, lines, called = csource.uncommented(text), text.split('\n'), set()
     definitions = sorted((definition(code, name), name) for name in functions)
     for function, name in reversed(definitions):
         wanted = revert_function(old_code, name, texts(function), functions[name])
@@ -78,8 +73,8 @@ def revert(old_tree, current, edits):
     files = collections.defaultdict(dict)
     for file, function, parts in edits:
         files[file][function] = parts
-    old = {file: uncommented(csource.read(old_tree / file)) for file in files}
+    old = {file: csource.uncommented(csource.read(old_tree / file)) for file in files}
     removed = {}
     for file in files:
-        removed |= removed_functions(old[file], uncommented(current(file)))
+        removed |= removed_functions(old[file], csource.uncommented(current(file)))
     return {file: revert_file(old[file], current(file), functions, removed) for file, functions in files.items()}
