@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.linux.common.csyntax.CFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
-import dev.pagetwin.checker.csource.text.CFile;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.common.csyntax.CFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.csource.coverage;
 
-import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.linux.common.csyntax.CFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import java.io.IOException;
 import java.nio.file.Path;

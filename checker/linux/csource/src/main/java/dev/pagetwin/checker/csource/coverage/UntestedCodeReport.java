@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.csource.coverage;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import java.util.regex.Pattern;
-import dev.pagetwin.checker.common.text.Phrases;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,7 +22,6 @@ public final class UntestedCodeReport {
     /** A cast to a 32-bit type, such as {@code ( u32 )}, in a text with one space between tokens. */
     private static final Pattern NARROWING_CAST =
             Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
-
 
     private final ExecutedCode executed;
 
@@ -99,7 +98,8 @@ public final class UntestedCodeReport {
                 executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changedCodeUsesCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
-        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(UntestedCodeReport::describeInvisibleChanges);
+        Stream<String> invisible =
+                changes.stream().filter(this::isCompiled).flatMap(UntestedCodeReport::describeInvisibleChanges);
 
         List<String> reasons = new ArrayList<>();
         addListing(reasons, "changed by the patch but never called: ", labelsOf(neverCalled));
@@ -202,5 +202,4 @@ public final class UntestedCodeReport {
                 .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
                 .toList();
     }
-
 }

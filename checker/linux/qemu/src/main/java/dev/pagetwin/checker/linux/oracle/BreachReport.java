@@ -1,9 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
-import dev.pagetwin.checker.linux.oracle.wording.BreachTimeline;
-import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases;
-import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.TlbEntry;
+import dev.pagetwin.checker.linux.oracle.MmuPhrases.TlbEntry;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;

@@ -1,15 +1,13 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.guest.vm.Protocol;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Errno;
-import java.util.Set;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.linux.oracle.abstraction.ReadInvariants;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -20,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -231,8 +230,8 @@ final class CallJudge {
         return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
     }
 
-    // Finds innocent reasons why a run went wrong, such as the OOM killer. Such a run is abandoned: it neither passes
-    // nor fails. Each method returns null if it finds none.
+    // The excuses are innocent reasons why a run went wrong, such as the OOM killer. Such a run is abandoned: it
+    // neither passes nor fails. An excuse is null if there is none.
 
     /** After an error in the executor's own work, calls may not be made as written. */
     @Nullable
@@ -311,5 +310,4 @@ final class CallJudge {
         }
         return null;
     }
-
 }

@@ -32,7 +32,7 @@ final class CounterReader {
         }
         runner.errorsBetweenPrograms().addAll(afterSetup.trace().executorErrors());
         Trace deferredWork = runner.vm().settle();
-        Failure crash = runner.traceJudge().findFailureOutsideCalls(deferredWork);
+        Failure crash = runner.findFailureOutsideCalls(deferredWork);
         runner.errorsBetweenPrograms().addAll(deferredWork.executorErrors());
         return crash == null ? readSettled(runner, deferredWork.console()) : CounterReading.ofCrash(crash);
     }

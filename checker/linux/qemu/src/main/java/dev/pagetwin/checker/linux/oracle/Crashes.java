@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.linux.oracle.wording.Headlines;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
-import dev.pagetwin.checker.linux.oracle.abstraction.ReadInvariants;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;

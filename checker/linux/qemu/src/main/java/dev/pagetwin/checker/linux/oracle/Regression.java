@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
@@ -15,6 +14,7 @@ import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
+import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -262,6 +262,4 @@ public final class Regression {
             case NONE -> "read of a poisoned page";
         };
     }
-
-
 }

@@ -9,14 +9,18 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.spec.monitor.Breach;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs test programs on one kernel image, and checks each run. Runs from the initial state are deterministic. A method
@@ -44,17 +48,20 @@ public final class Runner implements AutoCloseable {
     private final BitSet coverage = new BitSet();
     private final Set<ExecutorError> errorsBetweenPrograms = new LinkedHashSet<>();
     private final BootedVms vms;
-    private final TraceJudge traceJudge;
 
     /** The leak counters after each setup and no calls. All {@link LeakDetector}s share this cache. */
     private final Map<Call, Usage> usageAfterSetup = new HashMap<>();
 
     private long cost;
 
+    private final Set<String> rulesForReview = new TreeSet<>();
+
+    /** The search tries hundreds of next calls after one pause. With this cache, only the next call is judged. */
+    private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
+
     public Runner(Vm.Image image) {
         this.image = image;
         this.vms = new BootedVms(image, coverage, errorsBetweenPrograms);
-        this.traceJudge = new TraceJudge(vms, coverage);
     }
 
     // Running whole programs.
@@ -117,7 +124,7 @@ public final class Runner implements AutoCloseable {
         // Only programs that hibernate ask for the large RAM.
         int speedup = program.setup().is(Arg.RAM, "large") ? HIBERNATION_SPEEDUP : 1;
         cost += costOf(trace) / speedup;
-        return traceJudge.judge(program, trace);
+        return judge(program, trace);
     }
 
     // Pausing a program, to try several continuations from one snapshot.
@@ -147,7 +154,7 @@ public final class Runner implements AutoCloseable {
             return ofEarlier;
         }
         Trace deferredWork = vm().settle();
-        if (traceJudge.findFailureOutsideCalls(deferredWork) != null) {
+        if (findFailureOutsideCalls(deferredWork) != null) {
             return ofEarlier;
         }
         Outcome outcome = runAndPause(program);
@@ -161,7 +168,7 @@ public final class Runner implements AutoCloseable {
 
     private Outcome runAndPause(Program program) {
         Trace trace = runRemainingCalls(program, /* profile= */ false);
-        return traceJudge.judge(program, trace);
+        return judge(program, trace);
     }
 
     /**
@@ -171,12 +178,12 @@ public final class Runner implements AutoCloseable {
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = runRemainingCalls(program, /* profile= */ false);
-        return traceJudge.judge(unchecked ? program.asUnchecked() : program, trace);
+        return judge(unchecked ? program.asUnchecked() : program, trace);
     }
 
     public Outcome resumeUncheckedWithTiming(Program program) {
         Trace trace = runRemainingCalls(program, /* profile= */ true);
-        return traceJudge.judge(program.asUnchecked(), trace);
+        return judge(program.asUnchecked(), trace);
     }
 
     private Trace runRemainingCalls(Program program, boolean profile) {
@@ -228,7 +235,7 @@ public final class Runner implements AutoCloseable {
     public Trace readFile(String path) {
         reset(DEFAULT_SETUP);
         Trace trace = vm().read(path);
-        Failure crash = traceJudge.findFailureOutsideCalls(trace);
+        Failure crash = findFailureOutsideCalls(trace);
         if (crash != null) {
             throw new Crash(crash);
         }
@@ -243,10 +250,6 @@ public final class Runner implements AutoCloseable {
     /** The first call resets the VM. */
     Symbols symbols() {
         return vms.symbols();
-    }
-
-    TraceJudge traceJudge() {
-        return traceJudge;
     }
 
     public Vm.Image image() {
@@ -274,11 +277,6 @@ public final class Runner implements AutoCloseable {
     /** The kernel instructions that ran so far, boots included. */
     public BitSet coverage() {
         return coverage;
-    }
-
-    /** The broken MMU rules that have no documented source or no known harm, and so are not failures. */
-    public Set<String> rulesForReview() {
-        return traceJudge.rulesForReview();
     }
 
     /** The executor's errors in leak checks, and in boots with other settings than the default. */
@@ -326,6 +324,64 @@ public final class Runner implements AutoCloseable {
     @Override
     public void close() {
         vms.releaseAll();
+    }
+
+    /** Combines the three checks of a trace: for wrong values, for crashes, and for breaches of the MMU rules. */
+    private Outcome judge(Program program, Trace trace) {
+        Outcome outcome = Outcome.judge(program, trace, vms.current().pageSize(), judgedPrefixes);
+        Failure wrongValue = outcome.failure();
+        Failure crashOrBreach = findCrashOrBreach(trace, callToBlameForCrash(program, outcome), outcome.monitoring());
+        if (crashOrBreach == null) {
+            return outcome;
+        }
+        if (wrongValue != null && isCloserToCause(wrongValue, crashOrBreach, trace)) {
+            Failure wrongValueWithCrashReport = wrongValue.withLaterCrash(crashOrBreach);
+            return outcome.withOnlyFailure(wrongValueWithCrashReport).withFurtherFailures(List.of(crashOrBreach));
+        }
+        return outcome.withOnlyFailure(crashOrBreach);
+    }
+
+    /** The first unjudged call, from 1, if the kernel has stopped mid-program and nothing else has failed. */
+    private static int callToBlameForCrash(Program program, Outcome outcome) {
+        Trace.End end = outcome.trace().end();
+        boolean hasKernelStopped = end == Trace.End.STALLED || end == Trace.End.PANICKED;
+        boolean isCutShort = outcome.failure() == null
+                && outcome.judgedCalls() < program.calls().size();
+        return hasKernelStopped && isCutShort ? outcome.judgedCalls() + 1 : Failure.NO_CALL;
+    }
+
+    /**
+     * A wrong value points to one call, so it says more, unless that call never returned or a breach came no later.
+     */
+    private static boolean isCloserToCause(Failure wrongValue, Failure crashOrBreach, Trace trace) {
+        boolean isBreachInCall = crashOrBreach.kind() == Failure.Kind.BREACH && crashOrBreach.call() > Failure.NO_CALL;
+        boolean breachCameFirst = isBreachInCall && crashOrBreach.call() <= wrongValue.call();
+        boolean callHasReturned = trace.completion(wrongValue.call()) != null;
+        return callHasReturned && !breachCameFirst;
+    }
+
+    @Nullable
+    Failure findFailureOutsideCalls(Trace trace) {
+        return findCrashOrBreach(trace, Failure.NO_CALL, Monitoring.of(/* calls= */ List.of(), trace));
+    }
+
+    /** Adds to {@link #coverage} and {@link #rulesForReview} too. */
+    private @Nullable Failure findCrashOrBreach(Trace trace, int callToBlame, Monitoring monitoring) {
+        trace.addCoverageSincePauseTo(coverage);
+        // vms.symbols() may reset the VM, so it is in a lambda, which runs only for a stall that spins.
+        Failure crash =
+                Crashes.find(trace, callToBlame, addresses -> vms.symbols().stack(addresses));
+        rulesForReview.addAll(monitoring.rules().forReview());
+        Breach breach = monitoring.rules().firstFailure();
+        if (crash != null || breach == null) {
+            return crash;
+        }
+        return BreachReport.of(breach, trace.mmu()::origin, vms.symbols());
+    }
+
+    /** The broken MMU rules that have no documented source or no known harm, and so are not failures. */
+    public Set<String> rulesForReview() {
+        return rulesForReview;
     }
 
     /** The kernel has crashed while it booted, or at some other time before a program made any call. */

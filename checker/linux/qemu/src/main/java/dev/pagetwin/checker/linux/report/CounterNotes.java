@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.search.Counter;
-import dev.pagetwin.spec.monitor.MmuRule;
-import java.util.Locale;
-import java.util.Map;
-import java.util.TreeSet;
-import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.spec.monitor.HardwareRules;
+import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
 
 /** Turns the statistics of a run into notes of a {@link KernelSummary}. */
 public final class CounterNotes {
@@ -99,5 +99,4 @@ public final class CounterNotes {
     private static void noteCount(KernelSummary summary, Topic topic, long count, String name) {
         summary.detailNote(topic, Phrases.count(count, "time") + " " + name);
     }
-
 }

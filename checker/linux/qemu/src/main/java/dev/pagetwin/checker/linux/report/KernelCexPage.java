@@ -1,14 +1,12 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.linux.triage.timeline.PageReading;
-import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import java.util.StringJoiner;
 import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.timeline.PageField;
+import dev.pagetwin.checker.linux.triage.timeline.PageReading;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -16,10 +14,12 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,11 +31,7 @@ public final class KernelCexPage {
 
     /** {@code lines} has the pages that the step has changed; for the last step, all pages in use. */
     private record StepRow(
-            List<CallLine> calls,
-            List<String> remarks,
-            List<Line> lines,
-            boolean fails,
-            boolean firstDifference) {}
+            List<CallLine> calls, List<String> remarks, List<Line> lines, boolean fails, boolean firstDifference) {}
 
     /** {@code n} counts from 1, {@code racing} is with the call above, and {@code here} marks the failing call. */
     private record CallLine(int n, String call, boolean racing, boolean here) {}
@@ -256,8 +252,6 @@ public final class KernelCexPage {
         boolean partial = !page.words().keySet().containsAll(group.fields());
         return new PageCell(words, number, partial, words.isEmpty() && !partial);
     }
-
-
 
     /** {@code kernel} is "base", "patch" or "both". A "patch" line has no {@code pages}, since the line above does. */
     record Line(String pages, String kernel, List<PageCell> cells) {}

@@ -1,25 +1,25 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.common.text.Phrases;
-import java.util.Set;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
-import dev.pagetwin.checker.common.result.VerdictLine;
-import java.util.Locale;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -138,28 +138,28 @@ public record KernelReport(
     // The report as text, JSON and HTML.
 
     private List<String> briefLines() {
-        return NoteRows.brief(notesForTerminal()).linesWith( changesOrEmpty());
+        return NoteRows.brief(notesForTerminal()).linesWith(changesOrEmpty());
     }
 
     private List<Note> notesForTerminal() {
-        if ( verdict() == Verdict.PASS && ! patchTitle().isEmpty()) {
-            return notesAfterPatchPassed( notes());
+        if (verdict() == Verdict.PASS && !patchTitle.isEmpty()) {
+            return notesAfterPatchPassed(notes);
         }
-        boolean hasNewFailure =  tests().stream().anyMatch(TestResult::isNewFailure);
-        return hasNewFailure ? notesAfterNewFailure( notes()) :  notes();
+        boolean hasNewFailure = tests.stream().anyMatch(TestResult::isNewFailure);
+        return hasNewFailure ? notesAfterNewFailure(notes) : notes;
     }
 
     private List<String> completeLines() {
-        List<String> lines = NoteRows.complete( notes()).linesWith( changesOrEmpty());
-        if (! counters().isEmpty()) {
+        List<String> lines = NoteRows.complete(notes).linesWith(changesOrEmpty());
+        if (!counters.isEmpty()) {
             lines.add("counters");
         }
-         counters().forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
         return lines;
     }
 
     private String fileText() {
-        String verdictLine = Output.oneLine( verdict() + ": " + KernelConclusion.of(this));
+        String verdictLine = Output.oneLine(verdict() + ": " + KernelConclusion.of(this));
         List<String> lines = new ArrayList<>(List.of(verdictLine, ""));
         for (TestResult test : failedAndInconclusiveTests()) {
             lines.addAll(RunReport.testLines(test, Colours.PLAIN));
@@ -171,44 +171,39 @@ public record KernelReport(
 
     private List<TestResult> failedAndInconclusiveTests() {
         return Stream.concat(
-                         tests().stream().filter(TestResult::isNewFailure),
-                         tests().stream().filter(TestResult::isInconclusive))
+                        tests.stream().filter(TestResult::isNewFailure),
+                        tests.stream().filter(TestResult::isInconclusive))
                 .toList();
     }
 
     private Record json() {
-        SearchDescription search =  search();
-        CoverageReport coverage =  coverage();
         return new JsonReport(
-                NoteRows.complete( notes()).linesWith( changesOrEmpty()),
-                 counters(),
+                NoteRows.complete(notes).linesWith(changesOrEmpty()),
+                counters,
                 search == null ? null : search.json().get(),
                 coverage == null ? null : coverage.json());
     }
 
     private String html(VerdictLine lastLine) {
-        SearchDescription search =  search();
-        NoteRows briefRows = NoteRows.brief( notes());
+        NoteRows briefRows = NoteRows.brief(notes);
         // The rows that say what was tested, for the top of the page.
         List<String> header = Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
                 .flatMap(topic -> briefRows.row(topic).stream())
                 .toList();
         // The page shows the behaviour changes in a section of their own, so the brief text leaves them out.
         return new PatchPage(
-                         patchTitle(),
+                        patchTitle,
                         lastLine.text(),
                         failedAndInconclusiveTests(),
-                        /* tables= */ RunPage.Section.ofOutcomes( tests()),
+                        /* tables= */ RunPage.Section.ofOutcomes(tests),
                         header,
-                         changesOrEmpty(),
-                        Objects.requireNonNullElse( coverage(), CoverageReport.EMPTY),
+                        changesOrEmpty(),
+                        Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
                         briefRows.linesWithoutChanges(),
                         completeLines(),
                         search == null ? null : search.htmlTables().get())
                 .html();
     }
-
-    // Selects the notes that the terminal shows, depending on the verdict.
 
     private static List<Note> notesAfterPatchPassed(List<Note> notes) {
         return notes.stream()
@@ -232,11 +227,57 @@ public record KernelReport(
         return shown;
     }
 
-
     /** The names of the components are the JSON keys. */
     private record JsonReport(
             List<String> summary,
             Map<String, Long> counters,
             @Json.OmitNull @Nullable Record exploration,
             @Json.OmitNull @Nullable Record coverage) {}
+
+    /**
+     * Words the last line of a {@link KernelReport} after its verdict, such as {@code no new failure in 900
+     * transitions}.
+     */
+    private static final class KernelConclusion {
+        private static final int FAILURES_NAMED = 2;
+
+        private KernelConclusion() {}
+
+        static String of(KernelReport report) {
+            boolean hasPassed = report.verdict() == Verdict.PASS;
+            List<String> parts = new ArrayList<>(List.of(reasonForVerdict(report)));
+            CoverageReport coverage = report.coverage();
+            if (hasPassed && coverage != null && !coverage.lines().isEmpty()) {
+                parts.add(coverage.linesRan());
+            }
+            List<TestResult> changes = report.behaviourChanges();
+            if (changes != null && !changes.isEmpty()) {
+                parts.add(Phrases.count(changes.size(), "behaviour change"));
+            } else if (changes != null && hasPassed) {
+                parts.add("no behaviour change");
+            }
+            parts.addAll(report.caveats());
+            return String.join("; ", parts);
+        }
+
+        private static String reasonForVerdict(KernelReport report) {
+            List<String> titles = report.tests().stream()
+                    .filter(TestResult::isNewFailure)
+                    .map(TestResult::title)
+                    .distinct()
+                    .toList();
+            if (!titles.isEmpty()) {
+                String firstTitles = Phrases.first(FAILURES_NAMED, titles);
+                return "found " + Phrases.count(titles.size(), "new failure") + ": " + firstTitles;
+            }
+            if (report.verdict() == Verdict.PASS) {
+                return report.passMessage();
+            }
+            return report.tests().stream()
+                    .filter(TestResult::isInconclusive)
+                    .map(TestResult::message)
+                    .findFirst()
+                    .orElse("no test ran");
+        }
+    }
 }

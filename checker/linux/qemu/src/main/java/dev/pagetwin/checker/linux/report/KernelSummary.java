@@ -12,15 +12,18 @@ import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.litmus.OutcomeTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -338,5 +341,28 @@ public final class KernelSummary {
                 .count();
         String replayed = Phrases.count(finalResults.size() - skipped, "counterexample");
         return skipped == 0 ? replayed : replayed + "; " + skipped + " skipped";
+    }
+
+    /** Shows a litmus test's table in its result, unless a run that compares several kernels diverts it. */
+    public static final class TableDisplay {
+        private @Nullable Consumer<OutcomeTable<Sweep>> tableConsumer;
+
+        public void divertTo(Consumer<OutcomeTable<Sweep>> comparison) {
+            tableConsumer = comparison;
+        }
+
+        public boolean isInTestResult() {
+            return tableConsumer == null;
+        }
+
+        /** After {@link #divertTo}, hands the table over and returns no lines. */
+        public List<String> showOrDivert(OutcomeTable<Sweep> table) {
+            if (tableConsumer != null) {
+                tableConsumer.accept(table);
+                return List.of();
+            }
+            return Stream.concat(table.test().questionLines().stream(), table.lines().stream())
+                    .toList();
+        }
     }
 }

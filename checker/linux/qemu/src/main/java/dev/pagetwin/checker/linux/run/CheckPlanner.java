@@ -1,36 +1,36 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.search.Engine;
-import dev.pagetwin.checker.linux.search.Kernels;
-import dev.pagetwin.checker.linux.search.Patch;
-import dev.pagetwin.checker.linux.search.campaign.Campaign;
-import dev.pagetwin.checker.linux.search.campaign.Store;
-import dev.pagetwin.checker.linux.search.index.IndexBuilder;
-import java.util.BitSet;
-import java.util.stream.Collectors;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.SearchSetup.Search;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.campaign.Campaign;
+import dev.pagetwin.checker.linux.search.campaign.Store;
 import dev.pagetwin.checker.linux.search.index.Index;
+import dev.pagetwin.checker.linux.search.index.IndexBuilder;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -46,7 +46,6 @@ record CheckPlanner(
     private static final double EARLY_PROGRESS = 0.05;
 
     private static final double INDEX_PROGRESS = 0.7;
-
 
     /** Returns the search that the caller should run to its end. {@code driver} runs the early search. */
     Search prepareSearch(long seed, SearchDriver driver) {
@@ -182,7 +181,8 @@ record CheckPlanner(
      * null if there is no base.
      */
     @Nullable
-    private Index loadOrBuildIndex(KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
+    private Index loadOrBuildIndex(
+            KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
         Runner base = run.base();
         VmConfig vm = run.target().base();
         if (base == null || vm == null) {
@@ -228,5 +228,4 @@ record CheckPlanner(
             return builder.build(counterexamples.stream().map(KernelInput::name).toList());
         }
     }
-
 }

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Redaction;
-import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.replay.Replayer;
 import dev.pagetwin.checker.linux.triage.Bug;

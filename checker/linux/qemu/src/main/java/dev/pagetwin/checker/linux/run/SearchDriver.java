@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.SearchSetup.Search;
-import dev.pagetwin.checker.linux.run.budget.SearchClock;
-import dev.pagetwin.checker.linux.run.budget.SearchExtension;
-import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -17,6 +15,9 @@ import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -151,6 +152,82 @@ final class SearchDriver implements Scheduler.Listener {
             context.progress().at(activity, spent, budget);
         } else {
             context.progress().at(activity, clock.elapsedMillis(), time.toMillis());
+        }
+    }
+
+    /**
+     * An extra budget in steps for judging failures. Shrinking one old bug can cost as much as a whole search, and if
+     * the search paid for that, a patch could pass after very few tests.
+     */
+    static final class TriageAllowance {
+        private long stepsLeft;
+
+        /** The allowance is zero if the budget gives a number of steps, as with {@code --steps}. */
+        TriageAllowance(Budget budget) {
+            stepsLeft = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
+        }
+
+        /** Returns the steps that the search has to pay. Once the run has failed, it pays all. */
+        long payAndReturnUnpaidSteps(long steps, boolean runHasFailed) {
+            long covered = runHasFailed ? 0 : Math.min(stepsLeft, steps);
+            stepsLeft -= covered;
+            return steps - covered;
+        }
+    }
+
+    /**
+     * The time for {@code --for}. It restarts whenever {@code --resume} has reused more results, so that only new work
+     * counts.
+     */
+    private static final class SearchClock {
+        private final LongSupplier reusedSteps;
+
+        private long reusedStepsAtLastReading;
+        private long startNanos = System.nanoTime();
+
+        SearchClock(LongSupplier reusedSteps) {
+            this.reusedSteps = reusedSteps;
+        }
+
+        /** The time since the start, or since a saved result was last reused. */
+        long elapsedMillis() {
+            if (reusedSteps.getAsLong() > reusedStepsAtLastReading) {
+                reusedStepsAtLastReading = reusedSteps.getAsLong();
+                startNanos = System.nanoTime();
+            }
+            return Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
+        }
+    }
+
+    /** Extends a search that has used up its default budget, if there are signs that more work could find a failure. */
+    static final class SearchExtension {
+        private final Set<Integer> sitesOfRaces = new HashSet<>();
+
+        /** The places in the changed code that single calls have run, without fault injection. */
+        private final Set<Integer> sitesOfSingleCalls = new HashSet<>();
+
+        void add(JobResult result) {
+            result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
+            result.transitions().stream()
+                    .map(JobResult.TestedTransition::transition)
+                    .filter(transition -> !transition.move().hasInjectedFailure())
+                    .forEach(transition ->
+                            sitesOfSingleCalls.addAll(transition.reach().sites()));
+        }
+
+        /** Returns why the search should go on, as the report words it, or null if it should end. */
+        @Nullable
+        String reasonToExtend(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
+            if (hasUnconfirmedBug || corpus.changesBehaviour()) {
+                return "a difference from the base";
+            }
+            if (needsMoreCoverage) {
+                return "lines that had not run";
+            }
+            if (!sitesOfSingleCalls.containsAll(sitesOfRaces)) {
+                return "changed code that only races reach";
+            }
+            return corpus.hasRecentlyFoundNewPath() ? "new paths through the patch" : null;
         }
     }
 }

@@ -207,4 +207,25 @@ public final class CorpusQueue {
     private static int bitLength(int number) {
         return Integer.SIZE - Integer.numberOfLeadingZeros(number);
     }
+
+    /** Transitions that have something in common. The {@link CorpusQueue} gives the groups equal turns. */
+    private sealed interface TransitionGroup {
+        record DiffersFromBase() implements TransitionGroup {}
+
+        /** The transitions at one distance from the patch, except those in {@link DiffersFromBase}. */
+        record AtDistance(Distance distance) implements TransitionGroup {}
+
+        record AtSite(int site) implements TransitionGroup {}
+
+        record OnPath(Distance distance, int path) implements TransitionGroup {}
+
+        static List<TransitionGroup> groupsOf(Corpus.NovelTransition novel) {
+            Reach reach = novel.transition().reach();
+            List<TransitionGroup> groups = new ArrayList<>();
+            groups.add(reach.differs() ? new DiffersFromBase() : new AtDistance(novel.distance()));
+            reach.sites().forEach(site -> groups.add(new AtSite(site)));
+            groups.add(new OnPath(novel.distance(), reach.path()));
+            return groups;
+        }
+    }
 }

@@ -221,4 +221,29 @@ public final class DifferingStates {
             return longestChain;
         }
     }
+
+    /** The differing states that wait for the paging rules: the best rank first, and among equals the oldest. */
+    private static final class PagingCheckQueue {
+        private record Waiting(State state, DifferenceRanker.Rank rank, int arrival) {}
+
+        private final Queue<Waiting> waiting =
+                new PriorityQueue<>(Comparator.comparing(Waiting::rank).thenComparingInt(Waiting::arrival));
+        private final Set<State> everQueued = new HashSet<>();
+
+        void add(State state, DifferenceRanker.Rank rank) {
+            if (everQueued.add(state)) {
+                waiting.add(new Waiting(state, rank, everQueued.size()));
+            }
+        }
+
+        @Nullable
+        State poll() {
+            Waiting next = waiting.poll();
+            return next == null ? null : next.state;
+        }
+
+        int size() {
+            return waiting.size();
+        }
+    }
 }

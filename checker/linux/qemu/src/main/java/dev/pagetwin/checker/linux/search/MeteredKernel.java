@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.search;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
@@ -10,6 +8,8 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,6 @@ public final class MeteredKernel {
     /** Each mmap populates 64 pages, so that it is still running when the interrupt arrives. */
     private static final Program RACES = Program.parse("setup pages=64"
             + ("; mmap len=64 populate=yes race=1 delay=" + REQUESTED_DELAY + "; sleep").repeat(SAMPLES));
-
 
     private final Runner runner;
     private final Consumer<Outcome> listener;
@@ -226,5 +225,4 @@ public final class MeteredKernel {
         Collections.sort(latencies);
         return latencies.isEmpty() ? 0 : latencies.get(latencies.size() / 2);
     }
-
 }

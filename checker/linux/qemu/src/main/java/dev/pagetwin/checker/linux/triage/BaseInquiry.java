@@ -1,17 +1,12 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
-import dev.pagetwin.checker.linux.oracle.finding.Retiming;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.ArrayList;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.triage.Attempt.Answer;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
@@ -20,8 +15,13 @@ import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
 import dev.pagetwin.checker.linux.triage.Judgement.Rule;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -43,7 +43,6 @@ final class BaseInquiry {
 
     private boolean sawSecurityBugOfBase;
 
-
     BaseInquiry(DisputedFailure disputed, Stop stop) {
         this.disputed = disputed;
         this.base = disputed.base();
@@ -62,7 +61,7 @@ final class BaseInquiry {
                 .or(this::tryOtherFrames)
                 .or(this::tryOtherSettings)
                 .or(this::tryLaterCalls)
-                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, sawSecurityBugOfBase()).judge());
+                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, sawSecurityBugOfBase).judge());
         return new TriageResult(judgement, sweeps.attempts());
     }
 
@@ -253,5 +252,4 @@ final class BaseInquiry {
         Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
         return setups;
     }
-
 }

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Suggestion;
+import dev.pagetwin.checker.linux.oracle.Headlines;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.checker.linux.oracle.wording.Headlines;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;

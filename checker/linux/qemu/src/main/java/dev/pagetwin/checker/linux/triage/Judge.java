@@ -1,23 +1,18 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
-import dev.pagetwin.checker.linux.triage.Attempt.Answer;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.function.Predicate;
-import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.oracle.LeakDetector.CacheGrowth;
-import dev.pagetwin.checker.linux.oracle.finding.Retiming;
-import java.util.HashSet;
-import java.util.Set;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.LeakDetector.CacheGrowth;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
 import dev.pagetwin.checker.linux.oracle.finding.PatchComparison;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import dev.pagetwin.checker.linux.triage.Attempt.Answer;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
@@ -26,8 +21,13 @@ import dev.pagetwin.checker.linux.triage.Judgement.Rule;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -38,7 +38,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Judge {
     private static final Predicate<Finding> ACCEPT_EVERY_CANDIDATE = _ -> true;
     private static final Predicate<Finding> NEVER_GIVE_UP_EARLY = _ -> false;
-
 
     private static final int CACHE_FILLING_RUNS = 300;
 
@@ -55,7 +54,6 @@ public final class Judge {
 
     private final Set<Failure.Identity> falseLeaks = new HashSet<>();
 
-
     /**
      * {@code changedCode} is empty if the patch's instructions are not known. With a base, the {@code baseline} does
      * not excuse a repeatable failure that runs a changed line: the judge only looks harder for it on the base.
@@ -70,9 +68,8 @@ public final class Judge {
         this.patched = patched;
         this.kernel = kernel;
         this.baseBugs = new BaseKnowledge(baseline);
-        
-        this.baseJudge =
-                base == null ? null : new BaseJudge(base, changedCode);
+
+        this.baseJudge = base == null ? null : new BaseJudge(base, changedCode);
         this.stop = stop;
     }
 
@@ -196,10 +193,8 @@ public final class Judge {
     }
 
     private Judgement judgeAgainstBaseline(Finding repeated, boolean shrink, List<Attempt> log) {
-        
-        Finding shrunk = shrink
-                ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isInBaseline, log)
-                : repeated;
+
+        Finding shrunk = shrink ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isInBaseline, log) : repeated;
         return baseBugs.isInBaseline(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
@@ -215,7 +210,8 @@ public final class Judge {
         return shrink ? onBase.shrinkAndInquire(repeated, log) : onBase.inquire(repeated, log);
     }
 
-    private Finding shrink(Finding start, Predicate<Finding> isAcceptable, Predicate<Finding> looksKnown, List<Attempt> log) {
+    private Finding shrink(
+            Finding start, Predicate<Finding> isAcceptable, Predicate<Finding> looksKnown, List<Attempt> log) {
         showShrinking(start);
         Predicate<Finding> acceptAndShow = smaller -> {
             boolean accepted = isAcceptable.test(smaller);
@@ -272,7 +268,6 @@ public final class Judge {
         return patched.leakDetector(finding.programs()).growthAfter(counter, CACHE_FILLING_RUNS);
     }
 
-
     /**
      * Looks for a failure on the base: shrinks the programs, and tries the quick ways to settle the
      * matter. A failure that remains in doubt gets a slow {@link BaseInquiry}.
@@ -288,7 +283,6 @@ public final class Judge {
         private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
         private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
-
 
         BaseJudge(Runner base, BitSet changedCode) {
             this.base = base;
@@ -315,7 +309,8 @@ public final class Judge {
             // Shrinking may have turned the failure into another bug, which the base has. Start again, and keep only
             // the candidates that do not fail on the base. That is slower.
             rememberBugOfBase(shrunk.signature(), shrunk);
-            Finding failingOnlyWithPatch = shrink(repeated, candidate -> !candidate.failsAlikeOn(base), NEVER_GIVE_UP_EARLY, log);
+            Finding failingOnlyWithPatch =
+                    shrink(repeated, candidate -> !candidate.failsAlikeOn(base), NEVER_GIVE_UP_EARLY, log);
             return inquire(failingOnlyWithPatch, log);
         }
 
@@ -383,10 +378,11 @@ public final class Judge {
             baseBugs.recordExampleProgram(example);
         }
 
-        // Finds out whether a Finding is safe to publish. It is harmful if its programs show a possible security bug of
-        // the base: they might work against released kernels, and must stay private. Even programs that fail harmlessly
-        // on the patched kernel may crash the base. linux replay tries other timings, so those must be harmless too.
-
+        /**
+         * A finding is <i>harmful</i> if its programs show a possible security bug of the base: they might work against
+         * released kernels, and must stay private. Even programs that fail harmlessly on the patched kernel may crash
+         * the base. {@code linux replay} tries other timings, so those must be harmless too.
+         */
         boolean mayHarm(Finding finding) {
             return harmfulWhenRetimed.contains(finding) || showsSecurityBug(finding);
         }
@@ -425,6 +421,5 @@ public final class Judge {
             return onBase.includesCrashOrBreach()
                     || (onBase.mayBeSecurityBug() && !baseBugs.baseLacksAFeatureFor(base, finding));
         }
-
     }
 }

@@ -1,25 +1,25 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.litmus.syscall.Violation;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The last attempt to find a failure on the base, in the {@link NearbyPrograms}. A harmless patch can make an old bug
@@ -35,26 +35,24 @@ final class NearbyInquiry {
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
-
     private final DisputedFailure disputed;
 
     private final BaseSweeps sweeps;
 
+    /** Whether another timing has shown a possible security bug of the base, other than a leak. */
     private final boolean timingHarmsBase;
 
     private final Runner base;
     private final Runner patched;
 
-    private final Finding finding;
-
-
+    private final Finding trimmed;
 
     NearbyInquiry(DisputedFailure disputed, BaseSweeps sweeps, boolean timingHarmsBase) {
         this.disputed = disputed;
         this.sweeps = sweeps;
         this.base = disputed.base();
         this.patched = disputed.patched();
-        this.finding = disputed.trimmed();
+        this.trimmed = disputed.trimmed();
         this.timingHarmsBase = timingHarmsBase;
     }
 
@@ -91,7 +89,6 @@ final class NearbyInquiry {
     }
 
     private Stream<Finding> nearbyVariants() {
-        Finding trimmed = disputed.trimmed();
         // If the base has had this failure in some other program, that program's calls are the first to be added.
         List<Call> suspects =
                 disputed.baseBugs().exampleCalls(disputed.finding().failure());
@@ -100,7 +97,7 @@ final class NearbyInquiry {
 
     /** The sweep may have been cut short, or the base needs another timing than the one that fails with the patch. */
     private boolean mayHaveMissedOldBug() {
-        return Retiming.dependsOnTiming(disputed.trimmed()) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
+        return Retiming.dependsOnTiming(trimmed) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 
     private boolean baseIsKnownToHaveThisCrash() {
@@ -111,9 +108,7 @@ final class NearbyInquiry {
 
     /** Costly, so only for what resembles a security bug of the base, and would otherwise be published. */
     private boolean needsRetimedSweep() {
-        return Retiming.dependsOnTiming(disputed.trimmed())
-                && disputed.deservesExhaustiveSweeps()
-                && mayBePublished();
+        return Retiming.dependsOnTiming(trimmed) && disputed.deservesExhaustiveSweeps() && mayBePublished();
     }
 
     private boolean baseFailsNearbyWhenRetimed() {
@@ -126,7 +121,7 @@ final class NearbyInquiry {
      * A program that fails with its original timing too does not count: the first sweep has judged that another bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
-        return Retiming.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
+        return Retiming.nearestVariants(base, nearby).stream().anyMatch(this::baseHasBugIn)
                 && !failsOnBase(nearby.program());
     }
 
@@ -134,8 +129,6 @@ final class NearbyInquiry {
      * Says whether a failing program may be published. One that also shows a security bug of the base could work
      * against released kernels. So if the failure resembles such a bug, the program stays private unless the sweeps
      * were complete.
-     *
-     * @param timingHarmsBase whether another timing has shown a possible security bug of the base, other than a leak
      */
     private boolean mayBePublished() {
         // "pagetwin linux replay" also tries other timings, which would reveal the base's security bug.
@@ -145,13 +138,13 @@ final class NearbyInquiry {
         if (!disputed.resemblesSecurityBugOfBase()) {
             return true;
         }
-        boolean allTimingsTried = !Retiming.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
+        boolean allTimingsTried = !Retiming.dependsOnTiming(trimmed) || timingSweepsWereExhaustive();
         return allTimingsTried && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 
     private boolean timingSweepsWereExhaustive() {
         // Some failures need earlier programs to run first. Not every sweep varies those.
-        boolean variedAllPrograms = disputed.trimmed().earlier().isEmpty();
+        boolean variedAllPrograms = trimmed.earlier().isEmpty();
         return disputed.deservesExhaustiveSweeps()
                 && variedAllPrograms
                 && !sweeps.wasCutShort(Question.OTHER_TIMING)
@@ -161,7 +154,7 @@ final class NearbyInquiry {
     // Decides whether a nearby program shows the same bug on the base as the original does with the patch. Except in
     // baseCorruptsSamePage, a program "fails" only if its failure has the original's title.
 
-    boolean baseHasBugIn(Finding variant) {
+    private boolean baseHasBugIn(Finding variant) {
         Program nearby = variant.program();
         return baseFailsForSameReason(nearby) || baseCorruptsSamePage(nearby);
     }
@@ -172,7 +165,7 @@ final class NearbyInquiry {
      */
     private boolean baseFailsForSameReason(Program nearby) {
         return failsOnBase(nearby)
-                && disputed.patchAddsNoLeak(finding.withLastProgram(nearby))
+                && disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby))
                 && failsOnBaseWithFullLeakCheck(nearby)
                 && baseNeedsSameSteps(nearby);
     }
@@ -183,12 +176,12 @@ final class NearbyInquiry {
 
     /** To save time, the first run had a short leak check at most. */
     private boolean failsOnBaseWithFullLeakCheck(Program program) {
-        return finding.withLastProgram(program).reproduceOn(base) != null;
+        return trimmed.withLastProgram(program).reproduceOn(base) != null;
     }
 
     /** If only the patched kernel needs a fork to lose tags, for example, these are two bugs. */
     private boolean baseNeedsSameSteps(Program nearby) {
-        List<Step> steps = finding.program().steps();
+        List<Step> steps = trimmed.program().steps();
         int disagreeingSteps = 0;
         for (Step step : steps) {
             if (baseFailsWithout(step, nearby) && patchedKernelNeeds(step)) {
@@ -197,7 +190,7 @@ final class NearbyInquiry {
         }
         int agreeingSteps = steps.size() - disagreeingSteps;
         // If the title names a kernel function, as that of a crash does, that is strong evidence for the same bug.
-        boolean titleNamesFunction = finding.failure().source().hasKernelStack();
+        boolean titleNamesFunction = trimmed.failure().source().hasKernelStack();
         return titleNamesFunction ? agreeingSteps > disagreeingSteps : disagreeingSteps == 0;
     }
 
@@ -206,7 +199,7 @@ final class NearbyInquiry {
     }
 
     private boolean patchedKernelNeeds(Step step) {
-        return !failsOn(patched, without(finding.program(), step));
+        return !failsOn(patched, without(trimmed.program(), step));
     }
 
     private static Program without(Program program, Step step) {
@@ -216,7 +209,7 @@ final class NearbyInquiry {
     }
 
     private boolean failsOn(Runner kernel, Program program) {
-        Finding expected = finding.withLastProgram(program);
+        Finding expected = trimmed.withLastProgram(program);
         Outcome outcome = expected.runOn(kernel, disputed.leakReadings());
         return expected.findIn(outcome) != null;
     }
@@ -227,12 +220,12 @@ final class NearbyInquiry {
      * tags are taken for a discarded page.
      */
     private boolean baseCorruptsSamePage(Program nearby) {
-        boolean hasAddedCall = nearby.calls().size() > finding.program().calls().size();
-        Violation.Mismatch withPatch = corruptedValue(finding.failure());
+        boolean hasAddedCall = nearby.calls().size() > trimmed.program().calls().size();
+        Violation.Mismatch withPatch = corruptedValue(trimmed.failure());
         if (withPatch == null || hasAddedCall) {
             return false;
         }
-        Outcome outcome = finding.withLastProgram(nearby).runOn(base, /* leakReadings= */ 0);
+        Outcome outcome = trimmed.withLastProgram(nearby).runOn(base, /* leakReadings= */ 0);
         Failure baseFailure = outcome.failure();
         // The failure may need other programs to run first, and the base may already have failed in one of those.
         boolean hasReachedNearby = outcome.program().equals(nearby);
@@ -242,7 +235,7 @@ final class NearbyInquiry {
         Violation.Mismatch onBase = corruptedValue(baseFailure);
         return onBase != null
                 && absolutePage(nearby, baseFailure, onBase)
-                        == absolutePage(finding.program(), finding.failure(), withPatch);
+                        == absolutePage(trimmed.program(), trimmed.failure(), withPatch);
     }
 
     private static Violation.@Nullable Mismatch corruptedValue(Failure failure) {
@@ -257,6 +250,4 @@ final class NearbyInquiry {
         int firstPage = read.va() + read.get(Arg.OFF);
         return firstPage + value.page();
     }
-
-
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.ProgramMonitor;
 import dev.pagetwin.checker.linux.report.ProgramReport;
+import dev.pagetwin.checker.linux.run.CompiledProgram.RunningProgram;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

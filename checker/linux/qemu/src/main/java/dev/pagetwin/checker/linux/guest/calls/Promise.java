@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -185,5 +185,4 @@ public record Promise(String name, String text, String rule, String bug, String 
             default -> "ptrace-tags";
         };
     }
-
 }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
 import java.util.ArrayList;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import java.util.List;
 import java.util.Optional;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A kernel counter, and the direction in which it must not keep moving (drift) while a program is repeated.
@@ -166,5 +166,4 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         }
         return quantity.equals(name + CounterCatalog.OBJECTS) ? CounterCatalog.slab(name) : null;
     }
-
 }

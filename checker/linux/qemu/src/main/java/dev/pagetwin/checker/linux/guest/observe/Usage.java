@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
 import dev.pagetwin.checker.linux.guest.vm.BootParameters;
-import java.util.regex.Pattern;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.HashMap;
@@ -10,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
 /**
  * One reading of the leak counters, taken when no program runs and the kernel has finished its deferred work.
@@ -25,7 +25,6 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
     private static final Pattern UNCOUNTED_SLABS =
             Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
-
 
     /**
      * @param reader returns an empty string if there is no such file
@@ -153,5 +152,4 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
         }
         return sum;
     }
-
 }

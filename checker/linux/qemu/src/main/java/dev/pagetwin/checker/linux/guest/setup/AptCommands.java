@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Runs the host's apt with a private {@link AptConfiguration}. apt verifies all downloads against their signatures. */
+/** Runs the host's apt with a private configuration. apt verifies all downloads against their signatures. */
 final class AptCommands {
     private static final String EXPIRED = "is expired";
 
@@ -25,7 +25,6 @@ final class AptCommands {
     private boolean hasPackageLists;
 
     private final String architecture;
-
 
     AptCommands(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
@@ -99,7 +98,7 @@ final class AptCommands {
         return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);
     }
 
-    // A private configuration for the host's apt, so that it needs no root. Only the proxy settings are the host's.
+    // The private configuration for the host's apt, so that it needs no root. Only the proxy settings are the host's.
 
     private void writeConfiguration() {
         try {
@@ -176,14 +175,12 @@ final class AptCommands {
         if (allowsExpiredLists) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        String hostSettings = new Subprocess("apt-config", "dump")
-                .run(directory, TIMEOUT)
-                .out();
+        String hostSettings =
+                new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
         hostSettings
                 .lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .forEach(lines::add);
         return lines;
     }
-
 }

@@ -46,7 +46,7 @@ final class DebianDownloads {
                         cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, progress));
     }
 
-    /** The clients' directories may be deleted once this process releases the {@link SetupLock}. */
+    /** The clients' directories may be deleted once this process releases the setup lock. */
     void forgetApts() {
         apts.clear();
     }

@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * The layout of the cache. {@code pagetwin linux setup} can fetch its tools and kernels again, and writes nothing
- * outside it. The {@link SetupLock} does not cover builds or saved tests.
+ * outside it. The setup lock does not cover builds or saved tests.
  */
 public record KernelCache(Path root) {
     /**
@@ -73,12 +73,12 @@ public record KernelCache(Path root) {
         return root.resolve("private");
     }
 
-    /** Only for the holder of the {@link SetupLock}. It may not exist yet. */
+    /** Only for the holder of the setup lock. It may not exist yet. */
     Path scratch() {
         return root.resolve("setup");
     }
 
-    /** Only for the holder of the {@code SetupLock}. */
+    /** Only for the holder of the setup lock. */
     Path aptDirectory() {
         return root.resolve("apt");
     }
@@ -91,7 +91,7 @@ public record KernelCache(Path root) {
         return root.resolve("own");
     }
 
-    /** May be deleted whenever nobody holds the {@link SetupLock}. Includes what killed processes have left. */
+    /** May be deleted whenever nobody holds the setup lock. Includes what killed processes have left. */
     List<Path> temporaryDirectories() {
         List<Path> temporary = new ArrayList<>(List.of(scratch(), aptDirectory()));
         for (Path parent : List.of(root, root.resolve("kernels"), guestDirectory(), ownKernelsDirectory())) {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.linux.guest.vm.ToolVersions;
 import dev.pagetwin.checker.linux.guest.vm.VmHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Provides QEMU, the cross compiler and bubblewrap, each once it has passed a short trial, and compiles the plugin and
- * the executor. The caller must hold the {@link SetupLock}.
+ * the executor. The caller must hold the setup lock.
  */
 final class QemuAndCompilers {
     private final KernelCache cache;
@@ -37,7 +37,6 @@ final class QemuAndCompilers {
     private final Stop stop;
 
     private boolean usesPath = true;
-
 
     QemuAndCompilers(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
         this.cache = cache;
@@ -213,5 +212,4 @@ final class QemuAndCompilers {
     private boolean isInterruptedOrDiskFull() {
         return stop.shouldStop() || DiskSpace.shortage(cache.root()).isPresent();
     }
-
 }

@@ -1,33 +1,32 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.Directories;
-import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
-import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.ToolVersions;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmHost;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Provides tools, stock kernels and guest configurations on first use. Fills the cache under the {@link SetupLock}. */
+/** Provides tools, stock kernels and guest configurations on first use. Fills the cache under the setup lock. */
 public final class Setup {
     /** For each NUMA node. This much is enough for a stock kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
 
     private final KernelCache cache;
     private final Consumer<String> log;
@@ -208,12 +207,13 @@ public final class Setup {
     }
 
     /**
-     * A file lock that lets one run at a time fill the cache. The holder also deletes stale temporary files.
+     * Holds the setup lock, a file lock that lets one run at a time fill the cache. The holder also deletes stale
+     * temporary files.
      *
      * @throws SetupException if the work fails or the wait is stopped. If the disk is full, the message says so in
      *     place of the original error
      */
-    <T> T withLock(Supplier<T> work) {
+    private <T> T withLock(Supplier<T> work) {
         try (FileChannel channel = openLockFile()) {
             acquire(channel);
             deleteTemporaryFiles();
@@ -269,5 +269,4 @@ public final class Setup {
             }
         }
     }
-
 }

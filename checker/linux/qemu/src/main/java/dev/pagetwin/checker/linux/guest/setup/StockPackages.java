@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Fetches stock kernels, their sources and a C library. The caller must hold the {@link SetupLock}. */
+/** Fetches stock kernels, their sources and a C library. The caller must hold the setup lock. */
 record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Consumer<String> progress) {
     private static final List<String> LIBC_PACKAGES =
             List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");

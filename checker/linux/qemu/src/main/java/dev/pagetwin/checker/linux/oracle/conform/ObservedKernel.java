@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Memory;
-import dev.pagetwin.checker.litmus.syscall.Step;
-import java.util.ArrayList;
-import java.util.Objects;
-import java.util.stream.IntStream;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
@@ -16,12 +10,18 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -37,7 +37,6 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
 
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
-
 
     private final Runner runner;
 
@@ -207,5 +206,4 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 .boxed()
                 .toList();
     }
-
 }

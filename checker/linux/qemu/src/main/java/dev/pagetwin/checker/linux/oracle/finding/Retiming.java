@@ -27,7 +27,6 @@ public final class Retiming {
     /** In instructions. */
     private static final int DELAY_SHIFT_STEP = 200;
 
-
     private Retiming() {}
 
     public static boolean dependsOnTiming(Finding finding) {
@@ -161,5 +160,4 @@ public final class Retiming {
         // The least value is 1, since 0 would remove the argument.
         return call.has(arg) ? call.with(arg, Math.clamp(call.get(arg) + by, 1, arg.max())) : call;
     }
-
 }

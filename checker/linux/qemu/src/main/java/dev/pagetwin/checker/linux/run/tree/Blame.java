@@ -1,9 +1,13 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
 import dev.pagetwin.checker.linux.report.LikeliestLine;
@@ -13,9 +17,11 @@ import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.PageStateExplainer;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.triage.repro.Reproducers;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
@@ -27,6 +33,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -182,5 +189,34 @@ final class Blame {
         }
         // No patch is blamed yet, so the hunks of all patches are equally suspect.
         return LikeliestLine.addTo(test, GENERIC_FAILURE_KIND, coverage, /* isOfBlamedPatch= */ _ -> true);
+    }
+
+    /** Runs a failing program again on both kernels, for {@link Blame}. The session's guests must still be booted. */
+    private record FailingProgramRuns(KernelPair pair, BaseKernel base) {
+        /** Added lines are measured on the patched kernel, and deleted lines on the base. */
+        CoverageReport changedLinesOf(Function<Runner, BitSet> programs) {
+            CoverageReport added = pair.coverage().measureLinesOnly(instructionsOf(programs, pair.patched()));
+            return base.deletedLines().isEmpty()
+                    ? added
+                    : base.deletedLines().mergeInto(added, instructionsOf(programs, base.runner()));
+        }
+
+        /** None if the guest fails. */
+        private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
+            try {
+                return programs.apply(runner);
+            } catch (GuestException | Runner.Crash _) {
+                return new BitSet();
+            }
+        }
+
+        Reproducers.Reproducer makeReproducer(KernelCex cex, KernelRun run) {
+            Session session = pair.session();
+            RunContext context = session.context();
+            ProgramBuilder builder = new ProgramBuilder(
+                    session.kernels().target().setup(), /* linux= */ null, Overlay.NONE, context.progress());
+            Path workDirectory = Directories.parent(base.vm().initramfs());
+            return new Reproducers(builder, workDirectory, context.stop()).of(cex, run.runner(), base.runner());
+        }
     }
 }

@@ -5,8 +5,10 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
@@ -134,6 +136,39 @@ final class LockdepStage {
         if (uncheckedLines > 0) {
             session.summary()
                     .addCaveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
+        }
+    }
+
+    /**
+     * Runs the user's tests, {@link LockOrder} and a short search on a kernel with lockdep.
+     *
+     * @param earlier the results of the testing without lockdep
+     */
+    private record LockdepTests(UserTests userTests, SeriesResults earlier, KernelSummary summary) {
+        void runOn(KernelPair pair, KernelRun run) {
+            userTests.runThenSearch(run, pair.treeContext(run), () -> checkLockOrderAndSearch(pair, run));
+        }
+
+        private void checkLockOrderAndSearch(KernelPair pair, KernelRun run) {
+            new LockOrder(run).check(earlier.callsReachingPatch());
+            if (run.regressions().isEmpty()) {
+                pair.search(run, /* index= */ null, /* earlier= */ SeriesResults.NONE, earlier.callsReachingPatch());
+            }
+            reportCrashesOfBase(run);
+        }
+
+        private void reportCrashesOfBase(KernelRun run) {
+            // A known bug is not blamed on the series, usually because the base has it too.
+            List<String> reportsOfBase = run.reportedBugs().stream()
+                    .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrashOrBreach())
+                    .map(bug -> bug.finding().failure().title())
+                    .distinct()
+                    .toList();
+            if (!reportsOfBase.isEmpty()) {
+                summary.note(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
+                // Lockdep turns itself off at its first warning, and pagetwin ends a program at any kernel warning.
+                summary.addCaveat("lock order was not checked in programs on which the base warns or crashes");
+            }
         }
     }
 }

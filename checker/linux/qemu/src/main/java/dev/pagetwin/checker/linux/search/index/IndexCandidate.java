@@ -7,7 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.BitSet;
 
 /**
- * A {@link Transition} that {@link FunctionTests} may keep for the index.
+ * A {@link Transition} that {@code FunctionTests} may keep for the index.
  *
  * @param cost the work of the transition, plus the complexity of its state, plus the penalties below
  * @param features a bit for each {@link Dimension.Value} of the start, and one for the type of call. Empty with a

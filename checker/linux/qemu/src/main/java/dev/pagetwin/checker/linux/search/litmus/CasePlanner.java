@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Queues the jobs for the cases of a litmus test. For {@code fail-nth=*} or {@code delay=*}, an {@link InjectionCount}
@@ -163,5 +163,4 @@ record CasePlanner(Capabilities kernel, LitmusJobQueue queue, Set<String> notes)
         }
         return Call.of(CallType.OBSERVE).with(Arg.VIEW, "system").with(Arg.MM, mm);
     }
-
 }

@@ -2,15 +2,18 @@ package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A job that runs one program of a litmus test: once for each of the {@code delays}, or as it is if there are none. */
 record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
@@ -78,5 +81,48 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         // A stalled guest costs seconds, and the user is told only when the job ends.
         boolean hasStalled = outcome.trace().end() == Trace.End.STALLED;
         return hasStalled || worker.result().failures().size() >= MAX_FAILURES;
+    }
+
+    /** Counts one run of a {@link Schedules} job in the worker's statistics. */
+    private record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
+        void countRun(Trace trace) {
+            worker.count(Counter.LITMUS_RUNS, 1);
+            for (int callNumber : variant.callNumbers()) {
+                Trace.Completion completion = trace.completion(callNumber);
+                if (completion != null && completion.injected()) {
+                    worker.count(Counter.INJECTED, 1);
+                }
+                boolean beginsRace =
+                        variant.program().calls().get(callNumber - 1).has(Arg.RACE);
+                // In a sweep, only the race whose delay varies counts as a schedule.
+                if (beginsRace && (!sweepsDelay || callNumber == variant.sweptDelayCall() + 1)) {
+                    countSchedule(completion, trace.completion(callNumber + 1));
+                }
+            }
+        }
+
+        private void countSchedule(Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
+            worker.count(Counter.SCHEDULES, 1);
+            if (variant.program().setup().get(Arg.CPUS) > 1) {
+                worker.count(Counter.ON_TWO_CPUS, 1);
+            }
+            if (first != null && second != null && first.wasRunningAtStartOf(second)) {
+                worker.count(Counter.OVERLAPPED, 1);
+            }
+        }
+
+        void noteIndirectResults(Program program, Trace trace) {
+            noteIndirectResult(program.setup(), trace.completion(0));
+            for (int callNumber : variant.callNumbers()) {
+                noteIndirectResult(program.calls().get(callNumber - 1), trace.completion(callNumber));
+            }
+        }
+
+        private void noteIndirectResult(Call call, Trace.@Nullable Completion completion) {
+            String note = completion == null ? null : completion.describeDetours(call.type());
+            if (note != null) {
+                worker.count(CounterGroup.NOTED_ANSWER, note, 1);
+            }
+        }
     }
 }

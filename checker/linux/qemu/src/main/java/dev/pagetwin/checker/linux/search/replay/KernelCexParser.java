@@ -3,23 +3,23 @@ package dev.pagetwin.checker.linux.search.replay;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.CounterFileRemark;
-import dev.pagetwin.checker.linux.oracle.wording.Headlines;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Violation;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Headlines;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -41,7 +41,6 @@ final class KernelCexParser {
     private static final int MAX_LEAK_AMOUNT = 999_999_999;
 
     private static final String DETAIL_PREFIX = "^\\| ?";
-
 
     private final CexLineReader reader;
 
@@ -199,7 +198,6 @@ final class KernelCexParser {
         }
         return values[names.indexOf(text)];
     }
-
 
     private record Detail(String report, List<String> raceStacks) {}
 }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -14,6 +15,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -22,6 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Each test is about one range of pages, called "the folio" even if it consists of small pages.
  */
 public final class AddressSpace {
+
+    /** The I/O of one folio takes a fraction of this time. */
+    private static final int IO_WAIT_MICROSECONDS = 3000;
 
     private final Capabilities kernel;
     private final Mapping layout;
@@ -169,25 +174,77 @@ public final class AddressSpace {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
-    public List<Call> observationCalls(boolean withVmasAndCounters) {
-        return helperCalls().observation(withVmasAndCounters);
-    }
-
     /** Swaps the pages out and reads them back, which shows lost dirty bits and tags. */
     public List<Call> readBackCalls() {
         return new ReadBackCalls(this, layout.mmap()).build();
     }
 
+    // The calls around the tested one: they observe, drain, evict and wait.
+
+    public List<Call> observationCalls(boolean withVmasAndCounters) {
+        CallType last = lastCall().type();
+        // During direct I/O, swap I/O advances by an amount that depends on the scheduler, so wait for its end
+        // first.
+        boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
+        List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIoCalls() : List.of());
+        for (Range window : windows().usedWindows()) {
+            observing.add(callOnRange(Call.of(CallType.OBSERVE), window));
+        }
+        if (withVmasAndCounters) {
+            observing.addAll(awaitIoCalls());
+            processes().forEach(mm -> observing.add(observeCall("process").with(Arg.MM, mm)));
+            observing.add(observeCall("system"));
+        }
+        return observing;
+    }
+
     public Call observeCall(String view) {
-        return helperCalls().observe(view);
+        return byFirstProcess(CallType.OBSERVE).with(Arg.VIEW, view);
+    }
+
+    /**
+     * move_pages() drains the LRU batches even for an unmapped page, such as the one after the second window. The
+     * fallback, a read of the system's counters, is slower and can hide a leaked page.
+     */
+    Call drainLruBatches() {
+        // The first two windows are adjacent, and start at page 0.
+        int pageAfterSecondWindow = 2 * windows().mapping().size();
+        Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
+        boolean canMigrate = memory.defines(migrate) && kernel.missingFeatureFor(memory.setup(), migrate) == null;
+        return canMigrate ? migrate : observeCall("system");
+    }
+
+    /** Reclaims pages and waits for their I/O. Empty for hugetlb pages, which cannot be reclaimed. */
+    List<Call> eviction(List<Range> ranges) {
+        List<Call> evicting = new ArrayList<>();
+        if (memory.usesHugetlb()) {
+            return evicting;
+        }
+        ranges.forEach(range -> evicting.add(callOnRange(Call.of(CallType.PAGEOUT), range)));
+        evicting.addAll(awaitIoCalls());
+        // MADV_PAGEOUT leaves a page in the swap cache with asynchronous I/O, and mapped if KSM has shared it. A
+        // reclaim of the whole cgroup then removes it.
+        boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
+        if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
+            if (hasCalled(CallType.KSM)) {
+                // Clear the accessed bits, so that reclaim regards the pages as unused.
+                evicting.add(byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs"));
+            }
+            int largestRangeLength = ranges.stream().mapToInt(Range::len).max().orElse(1);
+            evicting.add(byFirstProcess(CallType.RECLAIM).with(Arg.LEN, largestRangeLength));
+        }
+        return evicting;
     }
 
     public List<Call> awaitIoCalls() {
-        return helperCalls().awaitIo();
+        if (!memory.setup().has(Arg.SLOW_IO)) {
+            return List.of();
+        }
+        return List.of(byFirstProcess(CallType.SLEEP).with(Arg.WAIT, IO_WAIT_MICROSECONDS));
     }
 
-    HelperCalls helperCalls() {
-        return new HelperCalls(this, kernel);
+    Call byFirstProcess(CallType type) {
+        return Call.of(type).with(Arg.MM, processes().get(0));
     }
 
     // Complete test programs.

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.state;
 
 import dev.pagetwin.checker.common.host.Resource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -89,5 +90,103 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
         }
         String names = choices.stream().map(nameOf).collect(Collectors.joining(", "));
         throw new IllegalArgumentException("found " + input + ", expected one of " + names);
+    }
+
+    /**
+     * Parses {@code dimensions.txt}. The indentation says what a line is:
+     *
+     * <pre>{@code
+     * folio page
+     *   mthp order=2: a large folio of four pages
+     *     steps [alignment=small-fallback] madvise.nohugepage
+     * }</pre>
+     *
+     * <ul>
+     *   <li>A line at the margin is a dimension: its name, and optionally the flags {@code page} and {@code rare}.
+     *   <li>A line with two spaces is a value of that dimension: its name, its settings, a colon and its meaning.
+     *   <li>A line with four spaces has a keyword and items for that value. {@code needs} lists conditions on other
+     *       dimensions, {@code steps} the calls that build the value, and {@code shows} what the kernel should then
+     *       report.
+     * </ul>
+     */
+    private static final class DimensionParser {
+        private static final String VALUE_INDENT = "  ";
+        private static final String ITEM_INDENT = "    ";
+
+        private final List<Dimension> dimensions = new ArrayList<>();
+        private final List<Value> values = new ArrayList<>();
+
+        private DimensionParser() {}
+
+        /** @throws IllegalArgumentException if a line has an unknown keyword or call */
+        static List<Dimension> parse(String text) {
+            DimensionParser parser = new DimensionParser();
+            for (String line : text.lines().toList()) {
+                if (line.startsWith(ITEM_INDENT)) {
+                    parser.addItems(line.strip());
+                } else if (line.startsWith(VALUE_INDENT)) {
+                    parser.addValue(line.strip());
+                } else if (!line.isEmpty() && !line.startsWith("#")) {
+                    parser.addDimension(line);
+                }
+            }
+            return List.copyOf(parser.dimensions);
+        }
+
+        private void addDimension(String line) {
+            List<String> words = words(line);
+            boolean describesPage = words.contains("page");
+            boolean rare = words.contains("rare");
+            dimensions.add(new Dimension(words.get(0), describesPage, rare, /* values= */ new ArrayList<>()));
+        }
+
+        private void addValue(String line) {
+            String[] headAndMeaning = line.split(": ", 2);
+            List<String> words = words(headAndMeaning[0]);
+            String meaning = headAndMeaning.length > 1 ? headAndMeaning[1] : "";
+            int dimension = dimensions.size() - 1;
+            Value value = new Value(
+                    /* id= */ values.size(),
+                    dimension,
+                    /* name= */ words.get(0),
+                    meaning,
+                    /* settings= */ words.subList(1, words.size()),
+                    /* needs= */ new ArrayList<>(),
+                    /* steps= */ new ArrayList<>(),
+                    /* shows= */ new ArrayList<>());
+            values.add(value);
+            dimensions.get(dimension).values().add(value);
+        }
+
+        /** Items are separated by semicolons, and each may begin with a guard in brackets. */
+        private void addItems(String line) {
+            String[] keywordAndItems = line.split(" ", 2);
+            for (String item : keywordAndItems[1].split("; ")) {
+                // Without a guard, guardEnd is -1, and the item's text starts at index 0.
+                int guardEnd = item.indexOf(']');
+                List<String> guard = guardEnd < 0 ? List.of() : words(item.substring(1, guardEnd));
+                addItem(keywordAndItems[0], guard, item.substring(guardEnd + 1).strip());
+            }
+        }
+
+        private void addItem(String keyword, List<String> guard, String text) {
+            Value value = values.getLast();
+            switch (keyword) {
+                case "needs" -> value.needs().add(new Guarded<>(guard, words(text)));
+                case "steps" -> value.steps().add(new Guarded<>(guard, BuildStep.parse(text)));
+                case "shows" -> {
+                    for (String word : words(text)) {
+                        value.shows().add(new Guarded<>(guard, PageClaim.parse(word)));
+                    }
+                }
+                default ->
+                    throw new IllegalArgumentException(
+                            "dimensions.txt: found " + keyword + ", expected needs, steps or shows");
+            }
+        }
+
+        private static List<String> words(String text) {
+            return List.of(text.split(" "));
+        }
     }
 }

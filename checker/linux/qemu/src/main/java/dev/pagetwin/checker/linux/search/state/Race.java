@@ -34,7 +34,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
         observation.addAll(after.observationCalls(/* withVmasAndCounters= */ false));
         observation.add(after.observeCall("file"));
         // The prefix ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
-        Call drain = from.helperCalls().drainLruBatches();
+        Call drain = from.drainLruBatches();
         Call setup = onCpus(from.program().setup(), cpus);
         Program path = new Program(setup, FIRST_RACE)
                 .followedBy(from.programFollowedBy(List.of(drain)).calls());

@@ -52,7 +52,7 @@ final class ReadBackCalls {
         calls.addAll(evictAndRead(survivorWindows));
         calls.addAll(mapAndReadSharedFile(survivor));
         if (memory.usesHugetlb() || space.hasCalled(CallType.MLOCK)) {
-            calls.add(space.helperCalls().byFirstProcess(accountingCheck()));
+            calls.add(space.byFirstProcess(accountingCheck()));
         }
         return calls;
     }
@@ -81,7 +81,7 @@ final class ReadBackCalls {
         List<Call> calls = new ArrayList<>();
         calls.add(mmap);
         calls.addAll(reads);
-        calls.addAll(space.helperCalls().eviction(FolioWindows.accessedPages(mmap.range())));
+        calls.addAll(space.eviction(FolioWindows.accessedPages(mmap.range())));
         calls.addAll(reads);
         return calls;
     }
@@ -89,7 +89,7 @@ final class ReadBackCalls {
     private List<Call> evictAndRead(List<Range> windows) {
         List<Range> accessedRanges = new ArrayList<>();
         windows.forEach(window -> accessedRanges.addAll(FolioWindows.accessedPages(window)));
-        List<Call> calls = space.helperCalls().eviction(accessedRanges);
+        List<Call> calls = space.eviction(accessedRanges);
         List<Range> pages = windows.stream().flatMap(this::pagesToRead).toList();
         for (Range page : pages) {
             Vma vma = memory.vma(page.mm(), page.va());

@@ -89,7 +89,7 @@ final class StartStateBuilder {
         return switch (step.action()) {
             case CALL -> place(step.move(), pages, space);
             case WRITE -> write(pages, space);
-            case EVICT -> space.helperCalls().eviction(List.of(pages));
+            case EVICT -> space.eviction(List.of(pages));
             // Enable the folio's order again, with a THP call that takes its arguments from the setup.
             case ENABLE_ORDER -> List.of(mapping.setup().withType(CallType.THP));
         };

@@ -1,11 +1,7 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.search.Corpus.Distance;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
@@ -22,7 +18,11 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -35,7 +35,6 @@ final class ManyStates implements Source {
     /** At each greater distance from the patch, a group gets this many times fewer turns. */
     private static final int DISTANCE_FACTOR = 4;
 
-
     private final RacePlanner planner;
     private final Corpus corpus;
     private final Dice dice;
@@ -44,7 +43,6 @@ final class ManyStates implements Source {
 
     private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
     private int transitionsSeen;
-
 
     ManyStates(RacePlanner planner) {
         this.planner = planner;
@@ -137,7 +135,6 @@ final class ManyStates implements Source {
         Transition second = dice.of(group.transitions);
         return first.complexity() <= second.complexity() ? first : second;
     }
-
 
     record Target(State state, Move move, List<Move> partners) {}
 

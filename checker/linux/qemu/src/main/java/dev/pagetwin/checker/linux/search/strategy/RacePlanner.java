@@ -3,18 +3,17 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
-import dev.pagetwin.checker.linux.search.Corpus.Distance;
-import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.state.AvailableMoves;
-import java.util.EnumSet;
-import java.util.HashMap;
-import java.util.Set;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
+import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.JobResult.PassedRace;
+import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -22,10 +21,15 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** What all sources of race jobs share: the choice of partners, and the queue of leak checks. */
 final class RacePlanner {
@@ -35,7 +39,6 @@ final class RacePlanner {
     private static final Set<CallType> WITHOUT_MMAP_LOCK =
             EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE);
 
-
     private final Corpus corpus;
     private final Dice dice;
     private final RaceLeakChecks leakChecks;
@@ -43,7 +46,6 @@ final class RacePlanner {
     private int finishedJobs;
 
     private final Map<PartnerKey, TryCounts<CallType>> triedPartners = new HashMap<>();
-
 
     RacePlanner(Corpus corpus, Dice dice) {
         this.corpus = corpus;
@@ -152,7 +154,6 @@ final class RacePlanner {
         };
     }
 
-
     /** Why a call is worth racing against. */
     private enum Role {
         CONTENDS_FOR_PAGES,
@@ -167,4 +168,76 @@ final class RacePlanner {
 
     /** {@code path} is a hash of the tested call's path through the patch. */
     private record PartnerKey(Source source, Role role, int path) {}
+
+    /**
+     * Queues a {@link LeakCheck} for each schedule that ran new code or has a new <em>context</em>, the hash of what it
+     * ran in changed functions. Code that only a race reaches usually retries or backs out, where references get lost.
+     */
+    private static final class RaceLeakChecks {
+        /** One is not enough: a check sees a leak only if the race goes the same way in each repetition. */
+        private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
+
+        /** Each guest can see different leaks, since the one with two CPUs does not count kmalloc objects. */
+        private record ContextOnGuest(int context, int cpus) {}
+
+        private final Corpus corpus;
+
+        private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
+
+        private final Set<ContextOnGuest> knownContexts = new HashSet<>();
+
+        /** A site is a start or end of changed code, or a branch outcome in it. */
+        private final Set<Integer> knownSites = new HashSet<>();
+
+        private final BitSet knownCode = new BitSet();
+
+        /** How many more schedules of each context go to the front of the queue. */
+        private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
+
+        private int transitionsSeen;
+
+        RaceLeakChecks(Corpus corpus) {
+            this.corpus = corpus;
+        }
+
+        Source source() {
+            return leakChecks;
+        }
+
+        void queueChecksFor(List<PassedRace> schedules) {
+            learnFromCallsWithoutRace();
+            knownCode.or(corpus.codeRunByTransitions());
+            for (PassedRace schedule : schedules) {
+                boolean ranNewPartOfPatch = knownSites.addAll(schedule.reach().sites());
+                boolean ranNewInstruction = schedule.code().addToAndReportGrowth(knownCode);
+                queueLeakCheck(schedule, ranNewPartOfPatch || ranNewInstruction);
+            }
+        }
+
+        /** A schedule that only repeats what ran without a race is not new. */
+        private void learnFromCallsWithoutRace() {
+            while (transitionsSeen < corpus.novelTransitions().size()) {
+                Transition transition =
+                        corpus.novelTransitions().get(transitionsSeen++).transition();
+                if (transition.hasNoInjectedFailure()) {
+                    knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
+                    knownSites.addAll(transition.reach().sites());
+                }
+            }
+        }
+
+        private void queueLeakCheck(PassedRace schedule, boolean ranNewCode) {
+            int context = schedule.reach().context();
+            boolean hasNewContext = knownContexts.add(
+                    new ContextOnGuest(context, schedule.race().cpus()));
+            int checksLeft = ranNewCode ? LEAK_CHECKS_FOR_NEW_CODE : leakChecksLeftByContext.getOrDefault(context, 0);
+            Job check = new LeakCheck(List.of(schedule.race().program()), /* transitions= */ List.of());
+            if (checksLeft > 0) {
+                leakChecksLeftByContext.put(context, checksLeft - 1);
+                leakChecks.addFirst(check);
+            } else if (hasNewContext) {
+                leakChecks.addLast(check);
+            }
+        }
+    }
 }

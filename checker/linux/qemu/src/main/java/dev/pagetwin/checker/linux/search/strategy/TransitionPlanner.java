@@ -6,15 +6,19 @@ import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -154,5 +158,31 @@ final class TransitionPlanner {
 
     List<Move> shuffleAndThinOut(List<Move> moves, int count) {
         return shuffleAndThinOut(moves).stream().limit(count).toList();
+    }
+
+    /** Rates a {@link Move} by how often it has been tried with each value of a {@link StartState}. */
+    private static final class MoveNovelty {
+        private final Map<Move, int[]> triesWithValue = new HashMap<>();
+
+        /** Higher is newer. */
+        double rate(Move move, StartState start) {
+            int[] tries = triesOf(move);
+            double novelty = 0;
+            for (Dimension.Value value : start.values()) {
+                novelty += 1.0 / (1 + tries[value.id()]);
+            }
+            return novelty;
+        }
+
+        void countTry(Move move, StartState start) {
+            int[] tries = triesOf(move);
+            for (Dimension.Value value : start.values()) {
+                tries[value.id()]++;
+            }
+        }
+
+        private int[] triesOf(Move move) {
+            return triesWithValue.computeIfAbsent(move, _ -> new int[Dimension.VALUES.size()]);
+        }
     }
 }

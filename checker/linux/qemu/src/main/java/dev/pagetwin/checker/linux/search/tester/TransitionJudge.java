@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.linux.search.tester;
 
-import dev.pagetwin.checker.linux.oracle.Failure;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.search.Counter;
@@ -21,6 +20,7 @@ import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks the effect of a call that the {@link TransitionTester} has made, and adds its {@link Transition} to the job's
@@ -175,8 +175,6 @@ final class TransitionJudge {
     /**
      * Compares the pages that a call leaves with those on the base. A difference need not be a bug: it is recorded so
      * that later tests can start from it.
-     *
-     * @param callNumber counted from 1
      */
     private void recordPagesIfDifferent(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
         ComparablePages ourView = pageProperties(ours);
@@ -206,7 +204,7 @@ final class TransitionJudge {
         return worker.kernels().canReadSameStructures() ? properties : properties.visibleOnly();
     }
 
-    // Decides whether a program has passed, and adds its failures and regressions to the job's result.
+    // These decide whether a program has passed, and add its failures and regressions to the job's result.
 
     private Result judgeAndConsultBase(Outcome tested, boolean looksWrong) {
         MeteredKernel base = looksWrong || tested.failure() != null ? worker.base() : null;
@@ -232,6 +230,4 @@ final class TransitionJudge {
     private static boolean mayShowSecurityBug(Outcome outcome) {
         return outcome.failures().stream().anyMatch(Failure::mayBeSecurityBug);
     }
-
-
 }

@@ -1,17 +1,10 @@
 package dev.pagetwin.checker.linux.search.translate;
 
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.state.FileEntry;
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.SlotId;
-import java.util.ArrayList;
-import java.util.function.BiPredicate;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -30,9 +23,16 @@ import dev.pagetwin.spec.op.swap.LazyFree;
 import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.Swapon;
+import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /**
  * Provokes what no system call requests directly, such as reclaim. The kernel is free not to react, so
@@ -78,12 +78,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
                 script.add(script.callOn(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
                 script.expect(action, StepEffect.Kind.PMD);
             }
-            case Migrate.Isolate step ->
-                provokeMigrationOrSplit(firstRangeOrThrow(rangesMappingFolioOf(step.page())));
+            case Migrate.Isolate step -> provokeMigrationOrSplit(firstRangeOrThrow(rangesMappingFolioOf(step.page())));
             case Ksm.Merge step -> {
                 // Offer both pages to KSM: the page that stays, and the page that is merged into it.
-                script.add(
-                        script.callOn(CallType.KSM, firstRangeOrThrow(rangesMappingFolioOf(step.page()))));
+                script.add(script.callOn(CallType.KSM, firstRangeOrThrow(rangesMappingFolioOf(step.page()))));
                 script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
             }
             default -> {
@@ -101,11 +99,9 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             case LazyFree.Discard step ->
                 provokeReclaim(List.of(new Range(step.mm().index(), step.va().index(), /* len= */ 1)));
             case Batch.Discard step -> provokeReclaim(List.of(rangeOfFolioAt(step.mm(), step.va())));
-            case Batch.Free step ->
-                script.add(script.callOn(CallType.FREE, rangeOfFolioAt(step.mm(), step.va())));
+            case Batch.Free step -> script.add(script.callOn(CallType.FREE, rangeOfFolioAt(step.mm(), step.va())));
             case Readahead step -> {
-                List<Range> usersOfSlot =
-                        rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va));
+                List<Range> usersOfSlot = rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va));
                 script.add(script.callOn(CallType.WILLNEED, firstRangeOrThrow(usersOfSlot)));
             }
             default -> {
@@ -198,8 +194,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     private void expectReclaimed(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
             script.add(script.callOn(CallType.INSPECT, range));
-            boolean modelKeepsPages =
-                    action.isFinished() && isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));
+            boolean modelKeepsPages = action.isFinished() && isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));
             if (!modelKeepsPages) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
@@ -280,5 +275,4 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return machine.file().entries().get(offset) instanceof FileEntry.Swapped entry
                 && entry.slot().equals(slot);
     }
-
 }

@@ -3,11 +3,9 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.guest.vm.CSources;
 import dev.pagetwin.checker.linux.series.coverage.binary.KernelCallGraph;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.knob.KnobDeclaration;
-import dev.pagetwin.checker.linux.series.coverage.source.ExecutorSource;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -15,6 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One search for a way in which the guest can run some kernel code, from caller to caller. The binary shows direct
@@ -215,5 +216,73 @@ final class CallerSearch {
         return uncalledFunctions.isEmpty()
                 ? Optional.empty()
                 : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalledFunctions));
+    }
+
+    /** The uses of a name in one source file: as the handler of files in sysfs or the like, and others. */
+    private record NameUses(List<KnobDeclaration> handledFiles, List<Unit> otherUses) {
+        static NameUses find(String name, SourceFile file, CompiledCode compiledCode) {
+            List<KnobDeclaration> handledFiles = KnobDeclaration.findAllIn(file).stream()
+                    .filter(declaration -> declaration.isNamedFile() && declaration.hasHandler(name))
+                    .toList();
+            List<Unit> otherUses = file.units().stream()
+                    .filter(unit -> Reachability.usesName(unit, name))
+                    .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
+                    .filter(unit -> !overlapsAny(unit, handledFiles))
+                    .toList();
+            return new NameUses(handledFiles, otherUses);
+        }
+
+        boolean isEmpty() {
+            return handledFiles.isEmpty() && otherUses.isEmpty();
+        }
+
+        private static boolean overlapsAny(Unit unit, List<KnobDeclaration> declarations) {
+            return declarations.stream().anyMatch(declaration -> unit.overlaps(declaration.line(), declaration.line()));
+        }
+    }
+
+    /**
+     * Tells which system calls and files the guest uses, by regular expressions on the executor's source. A false "yes"
+     * only keeps code from being exempt.
+     */
+    private static final class ExecutorSource {
+        private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
+                .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
+                .map(CSources.EXECUTOR::body)
+                .collect(Collectors.joining());
+
+        private static final String NR_RESTART_SYSCALL = "128";
+        private static final String NR_RT_SIGRETURN = "139";
+
+        /**
+         * The numbers of the executor's system calls, found as {@code NR_name = 12} or {@code mov x8, 12}, and of two
+         * that the kernel makes on behalf of a process.
+         */
+        private static final Set<String> SYSTEM_CALL_NUMBERS = Stream.concat(
+                        Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN),
+                        firstGroups("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+                .collect(Collectors.toSet());
+
+        /**
+         * The last word of each string literal counts as a file name, in which a printf conversion matches any text. A
+         * prefix such as {@code memory.} is ignored.
+         */
+        private static final Pattern FILE_NAMES = Pattern.compile(firstGroups("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
+                .map(name -> name.replaceAll("%\\w", ".*"))
+                .collect(Collectors.joining("|", "(.*\\.)?(", ")")));
+
+        private ExecutorSource() {}
+
+        static boolean makesSystemCall(int systemCall) {
+            return SYSTEM_CALL_NUMBERS.contains(Integer.toString(systemCall));
+        }
+
+        static boolean mayOpenFile(String name) {
+            return FILE_NAMES.matcher(name.replaceFirst(".*/", "")).matches();
+        }
+
+        private static Stream<String> firstGroups(String regex, String text) {
+            return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
+        }
     }
 }

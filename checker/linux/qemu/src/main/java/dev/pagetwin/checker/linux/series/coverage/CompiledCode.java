@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.IfSection;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.kbuild.config.Formula;
-import dev.pagetwin.checker.linux.series.kbuild.config.Truth;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

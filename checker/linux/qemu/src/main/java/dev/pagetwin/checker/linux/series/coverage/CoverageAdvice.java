@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;

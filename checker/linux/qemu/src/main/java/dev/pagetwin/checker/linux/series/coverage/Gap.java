@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

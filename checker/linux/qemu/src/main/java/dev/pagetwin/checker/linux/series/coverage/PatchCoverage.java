@@ -1,23 +1,23 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
-import java.util.Optional;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.knob.KnobUse;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knobs;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -232,4 +232,165 @@ public final class PatchCoverage {
         return words;
     }
 
+    /**
+     * Which run-time settings a test run uses. {@code setByRun} has the files that it writes, and its kernel
+     * parameters.
+     */
+    private record KnobUse(List<Knob> newKnobs, List<String> setByRun) {
+        List<Knob> unsetKnobs() {
+            return newKnobs.stream().filter(knob -> !knob.isAmong(setByRun)).toList();
+        }
+
+        /** A new, writable knob always counts as used: the user could set it, so its code must be tested. */
+        boolean countsAsUsed(KnobDeclaration declaration) {
+            List<String> writableKnobs =
+                    newKnobs.stream().filter(Knob::writable).map(Knob::name).toList();
+            return Knob.isAmong(declaration.name(), setByRun) || Knob.isAmong(declaration.name(), writableKnobs);
+        }
+    }
+
+    /** A layout under which some code behaves differently. That code is recognised by the names that it uses. */
+    enum PageTableLayout {
+        /** The default, with 39 address bits and 4K pages, has only three levels: the PUD is folded into the PGD. */
+        FOUR_LEVELS(
+                "(?i:(\\w+_)?(pud|p4d)p?(_\\w+)?)|CONFIG_PGTABLE_LEVELS|VA_BITS\\w*|vabits_actual|pgtable_l[45]_enabled",
+                "the number of page table levels",
+                "CONFIG_ARM64_VA_BITS_48",
+                Set.of("CONFIG_ARM64_VA_BITS_48", "CONFIG_ARM64_VA_BITS_52")),
+        LARGER_PAGES(
+                "CONT_(PTE|PMD)(S|_\\w+)|PTRS_PER_P(TE|MD)|CONFIG_ARM64_(4|16|64)K_PAGES|MTE_GRANULES_PER_PAGE|MTE_PAGE_TAG_STORAGE",
+                "the page size",
+                "CONFIG_ARM64_16K_PAGES",
+                Set.of("CONFIG_ARM64_16K_PAGES", "CONFIG_ARM64_64K_PAGES"));
+
+        private final Pattern names;
+        private final String property;
+        private final String option;
+        /** The options with which a kernel already has this layout. */
+        private final Set<String> chosenBy;
+
+        PageTableLayout(String names, String property, String option, Set<String> chosenBy) {
+            this.names = Pattern.compile(names);
+            this.property = property;
+            this.option = option;
+            this.chosenBy = chosenBy;
+        }
+
+        boolean mattersTo(List<String> words, Set<String> options) {
+            return chosenBy.stream().noneMatch(options::contains)
+                    && words.stream().anyMatch(names.asMatchPredicate());
+        }
+
+        String advice() {
+            return "depends on " + property + "; also try --config FILE with " + option + "=y";
+        }
+    }
+
+    /** Exempts the lines that no test can run, with the reason. */
+    private record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachability) {
+        ChangedLine exemptIfUnreachable(ChangedLine line) {
+            Optional<Reason> reason = whyUnreachable(line);
+            return reason.isPresent() ? line.notRun(reason.get()) : line;
+        }
+
+        private Optional<Reason> whyUnreachable(ChangedLine line) {
+            boolean mayBeExempt =
+                    line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
+            if (!mayBeExempt) {
+                return Optional.empty();
+            }
+            SourceFunction function =
+                    tree.functionAt(line.path(), line.number()).orElse(null);
+            if (function == null) {
+                // The line is outside any C function. In a macro or a table, its probe is the code that uses it.
+                return reachability.whyUnreachable(
+                        HunkProbes.probeOfLine(hunks, line).instructions());
+            }
+            Optional<Reason> reason = reachability.whyUnreachable(function);
+            // A function without a caller is normally exempt, but not if the series itself has added it as dead code.
+            boolean hasNoCaller = reason.isPresent() && reason.get().kind() == Reason.Kind.NO_CALLER;
+            return hasNoCaller && isNewAndUnused(function) ? Optional.empty() : reason;
+        }
+
+        /** Whether the series adds a function and never uses it, not even under an {@code #ifdef}. */
+        private boolean isNewAndUnused(SourceFunction function) {
+            // An __exit function never runs in a built-in driver, so it is no mistake that nothing calls it.
+            if (function.signature().words().contains("__exit")) {
+                return false;
+            }
+            String name = function.name();
+            List<String> paths = hunks.stream()
+                    .filter(HunkProbes::isInCOrAssembly)
+                    .map(HunkProbes::path)
+                    .distinct()
+                    .toList();
+            for (String path : paths) {
+                boolean existedBefore = tree.unpatchedFile(path).words().contains(name);
+                if (existedBefore || patchedFileUses(path, name)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        private boolean patchedFileUses(String path, String name) {
+            return tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name));
+        }
+    }
+
+    /** Finds the branch instructions of the conditions that a series has changed. */
+    private static final class ChangedConditions {
+        private static final Set<String> OPERATORS = Set.of("?", "&&", "||");
+        private static final Pattern ASSERTION = Pattern.compile("\\w*(BUG|WARN)(_\\w+)?");
+
+        private final PatchedTree tree;
+        private final LineTable table;
+        private final Set<SourceLine> conditionLines = new HashSet<>();
+        private final BitSet conditionInstructions = new BitSet();
+
+        ChangedConditions(PatchedTree tree, LineTable table) {
+            this.tree = tree;
+            this.table = table;
+        }
+
+        void add(String path, int line) {
+            SourceFile file = tree.patchedFile(path);
+            for (int index : file.unitIndexesOnLines(line, line).toArray()) {
+                Unit unit = file.units().get(index);
+                if (unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS)) {
+                    for (int number = unit.first(); number <= unit.last(); number++) {
+                        conditionLines.add(new SourceLine(path, number));
+                    }
+                    table.instructions(path, unit.first(), unit.last()).forEach(conditionInstructions::set);
+                }
+            }
+        }
+
+        /**
+         * Includes functions inlined into a condition, but no assertions: a correct kernel always takes those the same
+         * way.
+         */
+        BitSet branches(SourceLookup sourceLookup) {
+            BitSet branches = new BitSet();
+            if (conditionInstructions.isEmpty()) {
+                return branches;
+            }
+            // A branch's inline chain is its own source line, followed by the line of each inlined call around it.
+            var inlineChainByBranch = sourceLookup.branchesInFunctionsContaining(conditionInstructions);
+            inlineChainByBranch.forEach((branch, inlineChain) -> {
+                boolean isInChangedCondition = !Collections.disjoint(inlineChain, conditionLines);
+                if (isInChangedCondition && !hasAssertion(inlineChain.get(0))) {
+                    branches.set(branch);
+                }
+            });
+            return branches;
+        }
+
+        private boolean hasAssertion(SourceLine place) {
+            String path = place.path();
+            int line = place.number();
+            return tree.compiledPaths().contains(path)
+                    && tree.patchedFile(path).words(line, line).stream().anyMatch(ASSERTION.asMatchPredicate());
+        }
+    }
 }

@@ -4,8 +4,6 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
-import dev.pagetwin.checker.linux.series.coverage.knob.KnobDeclaration;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,18 +1,17 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.OptionalInt;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
-import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -176,7 +175,7 @@ final class SourceHunks {
         return followsHead ? hunk.newFirst() : previous;
     }
 
-    // Tells which hunks of a C or assembly file need no test: those of a deleted file, those that change only comments,
+    // Some hunks need no test: those of a deleted file, those that change only comments,
     // layout or the name of a static function, and structural ones in a function with a real change.
 
     boolean changesCode() {
@@ -237,6 +236,4 @@ final class SourceHunks {
         return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast())
                 && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
     }
-
-
 }

@@ -1,23 +1,26 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import java.util.regex.Matcher;
-import java.util.stream.Collectors;
-import dev.pagetwin.checker.linux.series.coverage.binary.A64;
-import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.coverage.binary.A64;
 import dev.pagetwin.checker.linux.series.coverage.binary.Addr2Line;
 import dev.pagetwin.checker.linux.series.coverage.binary.Addr2Line.InlinePosition;
-import dev.pagetwin.checker.linux.series.coverage.binary.ConditionalBranches;
 import dev.pagetwin.checker.linux.series.coverage.binary.KernelSymbols;
 import dev.pagetwin.checker.linux.series.coverage.binary.KernelSymbols.FunctionRange;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Finds the source of stack frames and of instructions ({@link Trace#instructionNumber}) in a built kernel. */
 public final class SourceLookup {
@@ -33,7 +36,6 @@ public final class SourceLookup {
             + "(?: \\(\\w+\\))?$"); // (P)
 
     private static final Pattern PROGRAM_COUNTER = Pattern.compile("pc : (\\S+)");
-
 
     private final Build build;
     private final KernelSymbols symbols;
@@ -83,10 +85,6 @@ public final class SourceLookup {
                     inRealFunction.line().path());
         }
         return files;
-    }
-
-    ConditionalBranches conditionalBranches() {
-        return new ConditionalBranches(build, symbols, addr2Line);
     }
 
     /**
@@ -170,4 +168,46 @@ public final class SourceLookup {
         return Long.parseUnsignedLong(group(match, name), 16);
     }
 
+    /**
+     * Maps each conditional branch's instruction number to its own line, followed by the inlined calls, innermost
+     * first.
+     */
+    Map<Integer, List<SourceLine>> branchesInFunctionsContaining(BitSet instructions) {
+        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        long imageStart = symbols.imageStart();
+        List<Long> branches = new ArrayList<>();
+        for (FunctionRange function : symbols.functions()) {
+            long startOffset = function.address() - imageStart;
+            long endOffset = function.end() - imageStart;
+            boolean inImage = startOffset >= 0 && endOffset <= image.limit();
+            if (inImage && containsAny(function, instructions)) {
+                branches.addAll(conditionalBranches(function, image, imageStart));
+            }
+        }
+        Map<Integer, List<SourceLine>> lines = new HashMap<>();
+        for (Map.Entry<Long, List<InlinePosition>> branch :
+                addr2Line.inlineChains(branches).entrySet()) {
+            List<SourceLine> chain =
+                    branch.getValue().stream().map(InlinePosition::line).toList();
+            lines.put(Trace.instructionNumber(branch.getKey()), chain);
+        }
+        return lines;
+    }
+
+    private static boolean containsAny(FunctionRange function, BitSet instructions) {
+        int first = Trace.instructionNumber(function.address());
+        int end = Trace.instructionNumber(function.end());
+        return !instructions.get(first, end).isEmpty();
+    }
+
+    private static List<Long> conditionalBranches(FunctionRange function, ByteBuffer image, long imageStart) {
+        List<Long> branches = new ArrayList<>();
+        long lastAddress = function.end() - A64.INSTRUCTION_BYTES;
+        for (long pc = function.address(); pc <= lastAddress; pc += A64.INSTRUCTION_BYTES) {
+            if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
+                branches.add(pc);
+            }
+        }
+        return branches;
+    }
 }

@@ -3,14 +3,15 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
-import dev.pagetwin.checker.linux.series.kbuild.files.WorkspaceLock;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +19,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -246,5 +250,86 @@ public final class BuildCache implements Closeable {
     /** Returns false without waiting if another thread or process holds the lock. */
     boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
         return new WorkspaceLock(root.resolve("locks")).tryRunLocked(workspace, work);
+    }
+
+    /** Lets only one build at a time change a workspace, among all threads and processes that share the cache. */
+    private record WorkspaceLock(Path locksDirectory) {
+        /**
+         * A thread may open a lock file only after adding it here: a file lock belongs to the whole process, and
+         * closing any channel to the file releases it.
+         */
+        private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
+
+        /**
+         * Returns false without waiting if another thread or process holds the lock.
+         *
+         * @throws IOException if the lock file cannot be opened, or the work fails
+         */
+        boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
+            Path file = Files.createDirectories(locksDirectory).resolve(Directories.name(workspace));
+            boolean isHeldInThisProcess = !LOCKED_BY_THIS_PROCESS.add(file);
+            if (isHeldInThisProcess) {
+                return false;
+            }
+            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                boolean isHeldByOtherProcess = channel.tryLock() == null;
+                if (isHeldByOtherProcess) {
+                    return false;
+                }
+                work.fill(workspace);
+                return true;
+            } finally {
+                LOCKED_BY_THIS_PROCESS.remove(file);
+            }
+        }
+    }
+
+    /**
+     * A read-write lock for each entry of the {@link BuildCache}, made of locks on byte ranges of one file. Each user
+     * locks one random byte of the entry's range, and eviction needs the whole range. Shared locks would be simpler,
+     * but Java allows no overlapping locks within a process.
+     */
+    private static final class Leases {
+        /** The file stays empty, since a lock may lie beyond its end. */
+        private static final long BYTES_PER_ENTRY = 1 << 20;
+
+        /** No channel is ever closed, since that would drop all locks that this process holds on the file. */
+        private static final Map<Path, FileChannel> CHANNELS = new HashMap<>();
+
+        private Leases() {}
+
+        /** If the entry is being evicted, waits for that to end. */
+        static FileLock acquire(Path root, Path entry) throws IOException {
+            while (true) {
+                long randomByte = ThreadLocalRandom.current().nextLong(BYTES_PER_ENTRY);
+                FileLock lock = tryLock(root, entry, randomByte, /* bytes= */ 1);
+                if (lock != null) {
+                    return lock;
+                }
+                BuildProgress.pause();
+            }
+        }
+
+        static @Nullable FileLock tryExclusive(Path root, Path entry) throws IOException {
+            return tryLock(root, entry, /* offset= */ 0, BYTES_PER_ENTRY);
+        }
+
+        private static synchronized @Nullable FileLock tryLock(Path root, Path entry, long offset, long bytes)
+                throws IOException {
+            FileChannel channel = CHANNELS.get(root);
+            if (channel == null) {
+                Path file = Files.createDirectories(root).resolve("leases");
+                channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                CHANNELS.put(root, channel);
+            }
+            long rangeIndex =
+                    Integer.toUnsignedLong(root.relativize(entry).toString().hashCode());
+            try {
+                return channel.tryLock(rangeIndex * BYTES_PER_ENTRY + offset, bytes, /* shared= */ false);
+            } catch (OverlappingFileLockException _) {
+                // This process itself holds an overlapping lock.
+                return null;
+            }
+        }
     }
 }

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import dev.pagetwin.checker.common.host.Directories;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.series.kbuild.files.KbuildTarget;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -40,7 +37,6 @@ record BuildRecovery(Workspace workspace) {
     private static final int SHOFF_64 = 40;
     private static final int SHENTSIZE_32 = 46;
     private static final int SHENTSIZE_64 = 58;
-
 
     /** Call this before starting a program that writes to make's output directory. */
     void beginWriting() throws IOException {
@@ -161,5 +157,4 @@ record BuildRecovery(Workspace workspace) {
         long entries = header.getChar();
         return tableOffset + entries * entryBytes <= Files.size(file);
     }
-
 }

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,7 +20,7 @@ import java.util.function.Consumer;
 /**
  * Runs one command of a kernel build, which may run untrusted code and be interrupted at any time. So it runs in a
  * sandbox that can write only make's output and the precompiled headers (PCH), under the {@link #SUPERVISOR}. Its
- * processes hold the {@link WriterLock}, on which a later run can wait for survivors.
+ * processes hold the {@code WriterLock}, on which a later run can wait for survivors.
  */
 record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     /**

@@ -4,8 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.KernelConfig;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
-import dev.pagetwin.checker.linux.series.kbuild.files.Kconfig;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

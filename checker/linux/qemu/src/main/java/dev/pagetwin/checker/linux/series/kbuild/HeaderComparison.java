@@ -5,18 +5,20 @@ import dev.pagetwin.checker.linux.series.kbuild.CompileCommand.CommonHeaders;
 import dev.pagetwin.checker.linux.series.kbuild.Preprocessor.PreprocessorOutput;
 import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
 import dev.pagetwin.checker.linux.series.reuse.ChangedMacros;
+import dev.pagetwin.checker.linux.series.reuse.Fingerprints;
 import dev.pagetwin.checker.linux.series.reuse.MovedLines;
 import dev.pagetwin.checker.linux.series.reuse.MustCompile;
 import dev.pagetwin.checker.linux.series.reuse.Preprocessed;
-import dev.pagetwin.checker.linux.series.reuse.SampleFiles;
-import dev.pagetwin.checker.linux.series.reuse.SampleFiles.CommonFingerprints;
 import dev.pagetwin.checker.linux.series.reuse.TranslationUnit;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,7 +32,7 @@ final class HeaderComparison {
             @Nullable TranslationUnit before,
             @Nullable TranslationUnit after,
             @Nullable ChangedMacros macros,
-            @Nullable CommonFingerprints fingerprints) {}
+            SampleFiles.@Nullable CommonFingerprints fingerprints) {}
 
     /** For the files that do not start with the common headers. Only this instance has null components. */
     private static final CommonHeadersChange NO_COMMON_HEADERS = new CommonHeadersChange(null, null, null, null);
@@ -92,7 +94,7 @@ final class HeaderComparison {
         after.requireSameCodeAs(before, headers);
         ChangedMacros macros =
                 new ChangedMacros(oldPreprocessor.readMacros(variant), newPreprocessor.readMacros(variant));
-        return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
+        return new CommonHeadersChange(before, after, macros, SampleFiles.CommonFingerprints.of(oldCode, newCode));
     }
 
     private void compareFiles(List<CompileCommand> commands, CommonHeadersChange common) throws IOException {
@@ -165,5 +167,65 @@ final class HeaderComparison {
 
     private Preprocessed parse(PreprocessorOutput output) throws MustCompile {
         return parser.parse(output.code());
+    }
+
+    /**
+     * Chooses a few C files to compile although their objects are reusable, since an unused declaration can still give
+     * an error or warning. They cover each new fingerprint, and each changed header: indentation alone can give a
+     * warning.
+     */
+    private static final class SampleFiles {
+        /**
+         * Ignores redefined macros, which are our own doing: we put the common headers before a file's {@code pr_fmt}.
+         */
+        private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
+
+        private final Set<Long> coveredFingerprints = new HashSet<>();
+        private final Set<String> coveredHeaders = new HashSet<>();
+
+        private final List<String> commands = new ArrayList<>();
+
+        record CommonFingerprints(Fingerprints before, Fingerprints after, Set<Long> added, boolean declaresSameNames) {
+            public static CommonFingerprints of(Preprocessed oldCode, Preprocessed newCode) {
+                Fingerprints before = Fingerprints.of(/* prefix= */ null, oldCode);
+                Fingerprints after = Fingerprints.of(/* prefix= */ null, newCode);
+                return new CommonFingerprints(before, after, after.newSince(before), after.declaresSameAs(before));
+            }
+        }
+
+        void offer(String command, Set<String> changedHeaders, Set<Long> fingerprints) {
+            boolean addsHeader = coveredHeaders.addAll(changedHeaders);
+            boolean addsFingerprint = coveredFingerprints.addAll(fingerprints);
+            if (addsHeader || addsFingerprint) {
+                commands.add(command);
+            }
+        }
+
+        /**
+         * {@code common} is null for a file without the common headers. For unchanged code, pass {@code oldCode} as
+         * {@code newCode}.
+         */
+        static Set<Long> newFingerprints(
+                @Nullable CommonFingerprints common, Preprocessed oldCode, Preprocessed newCode) {
+            if (common == null) {
+                return Fingerprints.of(/* prefix= */ null, newCode)
+                        .newSince(Fingerprints.of(/* prefix= */ null, oldCode));
+            }
+            // The same code has the same fingerprints if the headers before it declare the same names.
+            if (newCode == oldCode && common.declaresSameNames) {
+                return common.added;
+            }
+            Set<Long> added = Fingerprints.of(common.after, newCode).newSince(Fingerprints.of(common.before, oldCode));
+            added.addAll(common.added);
+            return added;
+        }
+
+        List<String> commands() {
+            return commands;
+        }
+
+        static boolean hasWarning(String compilerOutput) {
+            return WARNING.matcher(compilerOutput).find();
+        }
     }
 }

@@ -2,11 +2,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.series.kbuild.files.KbuildTarget;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
-import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
+import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -9,9 +10,9 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.DiskSpace;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
-import dev.pagetwin.checker.linux.series.kbuild.files.SourceFilter;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -19,8 +20,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -100,7 +104,7 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Checks the syntax of the {@link FilesToCheck} after each patch but the last.
+     * Checks the syntax of the {@code FilesToCheck} after each patch but the last.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host
@@ -175,6 +179,105 @@ public final class KernelBuilder implements AutoCloseable {
             cache.trim(cacheLimit);
         } catch (IOException | UncheckedIOException _) {
             // Failing to trim the cache must not hide the result of the user's test. The next run trims it again.
+        }
+    }
+
+    /** Finds the compiler warnings that the patched kernel has and the base has not. */
+    private record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
+        List<Warning> find(Build base, Build patched) throws IOException {
+            List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
+            List<Warning> after = Warning.read(patched.warnings());
+            Set<String> sources = new TreeSet<>();
+            Warning.added(before, after)
+                    .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
+            sources.retainAll(base.inputs());
+            if (!sources.isEmpty()) {
+                // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
+                // these files of the base exactly as kbuild would, before the series is blamed.
+                Path result = cache.leaseResultFile(Digest.of(base.directory().toString(), sources.toString()));
+                workspace.runOnScratchObjects(
+                        () -> Files.exists(result), () -> StateFiles.write(result, warningsOfBase(sources)));
+                before.addAll(Warning.read(result));
+            }
+            return Warning.added(before, after);
+        }
+
+        private String warningsOfBase(Set<String> sources) throws IOException {
+            Make make = workspace.configure(workspace.baseJob(), sources).make();
+            try {
+                make.compileOnly(sources);
+            } catch (CompileError _) {
+                // Compiled exactly as kbuild asks, a file may fail, for example under -Werror. Its warnings are still
+                // recorded.
+            }
+            List<String> objects =
+                    sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
+            return String.join("\n", new BuildRecords(make.workspace()).warnings(objects));
+        }
+    }
+
+    /** Shows a compile error in a series within seconds, by compiling its files before the long build of the base. */
+    private record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
+        /** @throws BadInput if the files fail to compile with the series, but compile without it */
+        void compileChanged() throws IOException {
+            Set<String> sources = seriesWorkspace.versions().changedFiles(series.patched());
+            sources.removeIf(path -> !SeriesVersions.isCOrAssembly(path));
+            if (series.patched().equals(series.base()) || seriesWorkspace.hasBaseObjects()) {
+                return;
+            }
+            Path patchedKernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
+            seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(patchedKernel), () -> {
+                // Compiling early gains nothing if the base builds quickly. If it cannot generate its headers, its real
+                // build reports that.
+                if (baseWillBuildQuickly() || !canGenerateBaseHeaders()) {
+                    return;
+                }
+                try {
+                    compileOnly(series.patched(), sources);
+                } catch (BadInput e) {
+                    // The series is to blame only if the same files compile without it.
+                    if (compilesInBase(sources)) {
+                        throw e;
+                    }
+                }
+            });
+        }
+
+        private boolean baseWillBuildQuickly() throws IOException {
+            if (!seriesWorkspace.baseObjects().hasCompleteBuild()) {
+                return false;
+            }
+            Set<String> differingFiles = SourceCopy.differences(
+                    seriesWorkspace.baseObjects(), seriesWorkspace.baseJob().sources());
+            return differingFiles.size() <= KernelCompiler.FEW_FILES
+                    && differingFiles.stream().allMatch(SeriesVersions::isCOrAssembly);
+        }
+
+        private boolean canGenerateBaseHeaders() throws IOException {
+            return compilesInBase(Set.of());
+        }
+
+        /** With no files, whether the base can generate its headers. */
+        private boolean compilesInBase(Set<String> sources) throws IOException {
+            try {
+                compileOnly(series.base(), sources);
+                return true;
+            } catch (BadInput _) {
+                // The real build of the base will report this error.
+                return false;
+            }
+        }
+
+        /** With no files, only builds kbuild's own tools and the generated headers. */
+        private void compileOnly(Overlay version, Set<String> sources) throws IOException {
+            seriesWorkspace.activateObjectsFor(version);
+            KernelJob job = seriesWorkspace.jobFor(version);
+            Make make = seriesWorkspace.configure(job, job.changedCFiles()).make();
+            if (sources.isEmpty()) {
+                make.prepare();
+            } else {
+                make.compileOnly(sources);
+            }
         }
     }
 }

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
 import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

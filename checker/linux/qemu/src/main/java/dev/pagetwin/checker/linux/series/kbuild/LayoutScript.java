@@ -50,7 +50,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
                 .withReadable(
                         workspace.source(),
                         workspace.objects(),
-                        make.commandLines().compilerWrapper(),
+                        make.compilerWrapper(),
                         workspace.writerLock().file())
                 .withWritable(workspace.recordedSubMakes());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))

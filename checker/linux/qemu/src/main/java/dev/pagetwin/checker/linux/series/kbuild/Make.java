@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -47,7 +47,6 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
             "KBUILD_BUILD_USER=pagetwin",
             "KBUILD_BUILD_HOST=pagetwin",
             "KBUILD_BUILD_VERSION=1");
-
 
     /** Part of a kernel's cache key, since they affect the built kernel. */
     static String variablesAndScripts() {
@@ -239,12 +238,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
         return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
     }
 
-    private Path compilerWrapper() {
+    Path compilerWrapper() {
         return workspace.directory().resolve("cached-headers");
     }
 
     private Path subMake() {
         return workspace.directory().resolve("sub-make");
     }
-
 }

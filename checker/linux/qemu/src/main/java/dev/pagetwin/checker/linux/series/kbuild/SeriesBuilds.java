@@ -5,7 +5,6 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
-import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;

@@ -4,8 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import java.io.IOException;
 import java.nio.file.Path;

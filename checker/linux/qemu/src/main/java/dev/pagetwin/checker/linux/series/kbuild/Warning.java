@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

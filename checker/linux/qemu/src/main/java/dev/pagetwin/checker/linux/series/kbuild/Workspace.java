@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
-import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSets;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -174,5 +174,128 @@ record Workspace(BuildCache cache, Path directory) {
                 .run(directory, Duration.ofMinutes(30))
                 .outputOrThrow(directory + ": ");
         writerLock().release();
+    }
+
+    /**
+     * Shows whether the programs of a killed run still write to a workspace. The workspace's own lock ends with the
+     * JVM, but this one is inherited by every child of a command.
+     */
+    record WriterLock(Path file) {
+        /** The status of flock(1) if another process holds the lock. */
+        private static final int HELD = 1;
+
+        /** Returns the words that make a command hold the lock. A sandbox must let it read the file. */
+        List<String> commandPrefix() throws IOException {
+            Files.createDirectories(Directories.parent(file));
+            Files.write(file, new byte[0]);
+            return List.of("flock", "--no-fork", "--shared", file.toString());
+        }
+
+        /** The command has ended by itself, so a daemon that it has started delays no later run. */
+        void release() throws IOException {
+            Files.deleteIfExists(file);
+        }
+
+        /** @throws Unsupported if the user stops the wait */
+        void awaitOrphans(BuildProgress progress) throws IOException {
+            while (Files.exists(file) && isHeld()) {
+                progress.reportPhase("waiting for the processes of an interrupted build, which hold " + file);
+                BuildProgress.pause();
+            }
+            progress.checkStop();
+            release();
+        }
+
+        private boolean isHeld() {
+            return new Subprocess("flock", "--nonblock", file.toString(), "true")
+                            .run(Directories.parent(file), Duration.ofMinutes(1))
+                            .code()
+                    == HELD;
+        }
+    }
+
+    /** Names the {@link ObjectSet}s of a workspace, and tells which of them a new build can start from. */
+    record ObjectSets(Path directory) {
+        ObjectSet named(String name) {
+            return new ObjectSet(directory.resolve(name));
+        }
+
+        /**
+         * The base is trusted, so its sets are kept even when its sources change. kbuild recompiles what is out of
+         * date.
+         */
+        ObjectSet base(String toolsDigest, String requestedConfig) {
+            return named("base-" + toolsDigest + "-" + Digest.of(requestedConfig));
+        }
+
+        /** A copy of another set: a series can run any command during its build, so it must not see the others. */
+        ObjectSet series() {
+            return named("series");
+        }
+
+        /** A copy of a base set, in which the objects that changed headers cannot affect are marked as up to date. */
+        ObjectSet headerSet() {
+            return named("headers");
+        }
+
+        ObjectSet scratch() {
+            return named("scratch");
+        }
+
+        List<ObjectSet> baseSetsNewestFirst() {
+            return Directories.subdirectories(directory).stream()
+                    .filter(set -> Directories.name(set).startsWith("base-"))
+                    .sorted(Comparator.comparingLong((Path set) -> -set.toFile().lastModified()))
+                    .map(ObjectSet::new)
+                    .toList();
+        }
+
+        /** @throws IOException if a file cannot be accessed */
+        static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String requestedConfig)
+                throws IOException {
+            Optional<ObjectSet> nearest = Optional.empty();
+            long leastDistance = Long.MAX_VALUE;
+            for (ObjectSet set : sets) {
+                long distance = countUnsharedLines(requestedConfig, set.get(State.REQUEST));
+                // A set's name contains the digest of the tools that built it.
+                if (Directories.name(set.directory()).contains(toolsDigest) && distance < leastDistance) {
+                    nearest = Optional.of(set);
+                    leastDistance = distance;
+                }
+            }
+            return nearest;
+        }
+
+        /** Neither text may repeat a line. */
+        private static long countUnsharedLines(String first, String second) {
+            long total = (first + second).lines().count();
+            long distinct = (first + second).lines().distinct().count();
+            // A line that both texts have counts twice in the total, and once among the distinct lines.
+            long shared = total - distinct;
+            return total - 2 * shared;
+        }
+
+        /**
+         * A series may keep the previous series' objects if both run the same host code, so that neither can tamper
+         * with the other's; if both change some file, so that it saves work; and if the kernel comes out the same as
+         * from a new copy of {@code original}.
+         *
+         * @throws IOException if a file cannot be accessed
+         */
+        boolean canKeepSeriesObjects(ObjectSet original, String hostCodeDigest, Set<String> changed)
+                throws IOException {
+            List<String> changedBefore = series().get(State.CHANGED).lines().toList();
+            // If a.o is REUSED and only the previous series changed a.c, a new copy would have the old a.o. Here make
+            // would recompile it, and might give a different kernel.
+            boolean mayDifferFromNewCopy = !original.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
+            boolean runsSameHostCode = series().get(State.LINEAGE).equals(hostCodeDigest);
+            boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
+            return runsSameHostCode && sharesFiles && !mayDifferFromNewCopy;
+        }
+
+        /** @throws IOException if a file cannot be accessed */
+        void markSeriesObjectsStale() throws IOException {
+            series().set(State.LINEAGE, "");
+        }
     }
 }

@@ -1,12 +1,9 @@
 package dev.pagetwin.checker.linux.series.patch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import dev.pagetwin.checker.common.host.SetupException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
@@ -14,11 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,7 +42,6 @@ final class ScratchTree {
             + "|[|(-].*"
             + "|can't find file .*|Perhaps you .*|The text leading .*"
             + "|");
-
 
     private final Path userTree;
     private final Path scratch;
@@ -210,5 +210,4 @@ final class ScratchTree {
         }
         return failures;
     }
-
 }

@@ -1,11 +1,15 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
-import java.util.regex.Pattern;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds one {@link Declaration} from its tokens, by counting brackets and looking for a few patterns. It watches for
@@ -24,7 +28,6 @@ final class DeclarationBuilder {
     private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
 
     private static final Pattern COUNTER_AS_VALUE = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
-
 
     private final String file;
 
@@ -200,4 +203,195 @@ final class DeclarationBuilder {
         });
     }
 
+    /**
+     * Looks in a C function for a statement such as {@code extern int v;} or {@code int f(void);}. gcc applies it to
+     * the whole file, even if the function is never used.
+     */
+    private static final class InnerDeclarationFinder {
+        /** The keywords that tell a call, such as {@code return f(}, from a prototype, such as {@code int f(}. */
+        private static final Set<String> NOT_IN_PROTOTYPE = Set.of(
+                "return else do case sizeof typeof __typeof __typeof__ __typeof_unqual__ asm __asm __asm__".split(" "));
+
+        /** The statement's leading words and stars, such as {@code extern int * f}. Null after any other token. */
+        private @Nullable List<String> statementStart;
+
+        private boolean found;
+
+        boolean hasFoundExternOrPrototype() {
+            return found;
+        }
+
+        /** The caller leaves out the tokens of attributes. */
+        void add(String token) {
+            List<String> leadingWords = statementStart;
+            if (leadingWords != null) {
+                boolean isWord = Character.isJavaIdentifierStart(token.charAt(0));
+                boolean isPointerStar = token.equals("*") && !leadingWords.isEmpty();
+                if (isWord || isPointerStar) {
+                    leadingWords.add(token);
+                    return;
+                }
+                found |= declaresExternalName(leadingWords, token);
+            }
+            boolean statementFollows = "{};".contains(token);
+            statementStart = statementFollows ? new ArrayList<>() : null;
+        }
+
+        private static boolean declaresExternalName(List<String> leadingWords, String nextToken) {
+            // A declaration has at least a type and a name.
+            if (leadingWords.size() < 2) {
+                return false;
+            }
+            // A name made with __COUNTER__ is unique, so no other code can refer to it.
+            String name = leadingWords.getLast();
+            if (name.contains(Preprocessed.COUNTER)) {
+                return false;
+            }
+            boolean isPrototype = nextToken.equals("(") && Collections.disjoint(leadingWords, NOT_IN_PROTOTYPE);
+            return isPrototype || leadingWords.contains("extern");
+        }
+    }
+
+    /**
+     * Counts the open brackets in C code, and knows whether a token is in an {@code __attribute__} or an {@code asm}
+     * statement.
+     */
+    private static final class BracketNesting {
+        /** Greater than any real depth, so that {@code depth >= attributeDepth} is false. */
+        private static final int OUTSIDE = Integer.MAX_VALUE;
+
+        private int depth;
+        private int attributeDepth = OUTSIDE;
+        private int asmDepth = OUTSIDE;
+
+        void beginAttribute() {
+            // The minimum keeps the depth of the outer attribute if attributes are nested.
+            attributeDepth = Math.min(attributeDepth, depth + 1);
+        }
+
+        void beginAsm() {
+            asmDepth = depth + 1;
+        }
+
+        void openBracket() {
+            depth++;
+        }
+
+        void closeBracket() {
+            if (depth == attributeDepth) {
+                attributeDepth = OUTSIDE;
+            }
+            if (depth == asmDepth) {
+                asmDepth = OUTSIDE;
+            }
+            depth--;
+        }
+
+        boolean isAtTopLevel() {
+            return depth == 0;
+        }
+
+        /** Includes its keyword and its outer parentheses. */
+        boolean isAnywhereInAttribute() {
+            return attributeDepth != OUTSIDE;
+        }
+
+        boolean isInAttributeArguments() {
+            return depth >= attributeDepth;
+        }
+
+        boolean isDirectlyInAsm() {
+            return depth == asmDepth;
+        }
+    }
+
+    /**
+     * Tells whether a top-level declaration is <em>removable</em>: without effect on the object unless other code names
+     * it.
+     *
+     * <p>Its <em>outline</em> is its tokens outside all brackets and attributes, with the opening brackets. Only three
+     * shapes are removable:
+     *
+     * <pre>
+     * source                                    outline
+     * static inline int f(int x) { ... }        static inline int f ( {
+     * int *g(void);                             int * g ( ;
+     * extern int v[4];                          extern int v [ ;
+     * </pre>
+     *
+     * <p>Any other is taken to affect the object, which is safe: at worst, the object is compiled again.
+     */
+    private static final class DeclarationOutline {
+        private static final Pattern FUNCTION = Pattern.compile("[\\w* ]+ (\\w+) \\( [;{]");
+        private static final Pattern EXTERN_VARIABLE = Pattern.compile("extern [\\w* ]+ (\\w+) (?:\\[ )?;");
+
+        private static final Set<String> INLINE = Set.of("inline", "__inline", "__inline__");
+
+        private static final Set<String> TAG_KEYWORDS = Set.of("struct", "union", "enum");
+
+        /**
+         * The library functions that gcc may call although the source does not name them, so they are never removable.
+         */
+        private static final Pattern IMPLICITLY_CALLED =
+                Pattern.compile("mem(cpy|pcpy|move|set|cmp|chr)|st[rp]n?cpy|str(len|chr|cmp)|__stack_chk_\\w+");
+
+        private final List<String> tokens = new ArrayList<>();
+
+        void add(String token) {
+            tokens.add(token);
+        }
+
+        boolean endsWithTagAndBrace() {
+            return TAG_KEYWORDS.contains(fromEnd(3));
+        }
+
+        String tagBeforeBrace() {
+            return fromEnd(2);
+        }
+
+        /** With an "=", the brace would start an initial value. */
+        boolean isFunctionDefinition() {
+            return fromEnd(1).equals("{") && fromEnd(2).equals("(") && !tokens.contains("=");
+        }
+
+        String functionName() {
+            return fromEnd(3);
+        }
+
+        boolean isTypeDefinition() {
+            return tokens.contains("{") && !tokens.contains("(") && !tokens.contains("=");
+        }
+
+        String nameIfRemovable() {
+            boolean hasBody = tokens.contains("{");
+            boolean isStaticInline =
+                    tokens.contains("static") && tokens.stream().anyMatch(INLINE::contains);
+            if (tokens.contains("typedef") || (hasBody && !isStaticInline)) {
+                return "";
+            }
+            boolean hasParentheses = tokens.contains("(");
+            // The variable "struct s (*p);" has the outline "struct s ( ;", like a prototype. But no function's name
+            // follows "struct".
+            String wordBeforeName = fromEnd(4);
+            if (hasParentheses && TAG_KEYWORDS.contains(wordBeforeName)) {
+                return "";
+            }
+            Matcher shape = (hasParentheses ? FUNCTION : EXTERN_VARIABLE).matcher(String.join(" ", tokens));
+            String name = shape.matches() ? String.valueOf(shape.group(1)) : "";
+            return IMPLICITLY_CALLED.matcher(name).matches() ? "" : name;
+        }
+
+        /** In C, merely mentioning a tag at the top level declares it for the rest of the file. */
+        List<String> tagsNamedAtTopLevel() {
+            return IntStream.range(1, tokens.size())
+                    .filter(i -> TAG_KEYWORDS.contains(tokens.get(i - 1)))
+                    .mapToObj(tokens::get)
+                    .toList();
+        }
+
+        /** 1 is the last token. Empty if the outline is too short. */
+        private String fromEnd(int distance) {
+            return distance <= tokens.size() ? tokens.get(tokens.size() - distance) : "";
+        }
+    }
 }

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /**
  * The generated C tables of a {@link CReproducer}, whose structures reproducer.h declares.
  *
- * @param blindSpot why the reproducer may miss the failure, or empty; see {@link BlindSpots}
+ * @param blindSpot why the reproducer may miss the failure, or empty; see {@code BlindSpots}
  * @param mustComplete whether the failure is that the program ends before its last call
  */
 record ReproducerTables(

@@ -1,14 +1,18 @@
 package dev.pagetwin.checker.linux.triage.compare;
 
+import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.observe.Observable.Category;
 import dev.pagetwin.checker.linux.search.Transition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -122,5 +126,53 @@ final class ChangeGrouping {
                 .map(difference -> difference.observable().category())
                 .anyMatch(category ->
                         category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);
+    }
+
+    /**
+     * The differences that {@link ChangeGrouping} has yet to report, without those that a rerun has shown to be noise.
+     */
+    private static final class UnreportedDifferences {
+        private final Comparer comparer;
+
+        private final Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
+
+        private final Set<String> reportedObservables = new HashSet<>();
+
+        private int noisyTransitions;
+
+        UnreportedDifferences(Comparer comparer) {
+            this.comparer = comparer;
+        }
+
+        List<Difference> of(Transition transition) {
+            return confirmed.getOrDefault(transition, transition.differences()).stream()
+                    .filter(difference -> !reportedObservables.contains(
+                            difference.observable().name()))
+                    .toList();
+        }
+
+        boolean differsIn(Transition transition, String observable) {
+            return Change.findDifference(of(transition), observable).isPresent();
+        }
+
+        void rerunToDropNoise(Transition transition) {
+            if (confirmed.containsKey(transition)) {
+                return;
+            }
+            List<Difference> real = comparer.confirmedDifferences(transition);
+            confirmed.put(transition, real);
+            if (real.size() < transition.differences().size()
+                    && !comparer.stop().shouldStop()) {
+                noisyTransitions++;
+            }
+        }
+
+        void markReported(Set<String> observables) {
+            reportedObservables.addAll(observables);
+        }
+
+        int noisyTransitions() {
+            return noisyTransitions;
+        }
     }
 }

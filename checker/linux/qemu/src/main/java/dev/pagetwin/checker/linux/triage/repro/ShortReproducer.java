@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.triage.repro;
 
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import java.util.stream.Stream;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Regression;
@@ -11,10 +11,16 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A counterexample as a short, ordinary C program. Like a selftest, it prints KTAP, and exits with 0 (pass), 1 (fail)
@@ -26,8 +32,6 @@ record ShortReproducer(String source, List<String> arguments) {
     private static final int SPARE_ALLOCATIONS = 8;
 
     private static final int SWAP_IO_MICROSECONDS = 100_000;
-
-
 
     /**
      * {@code runner} has the failing kernel, and shows which of the calls succeed there.
@@ -229,5 +233,150 @@ record ShortReproducer(String source, List<String> arguments) {
         return new Program(program.setup(), calls);
     }
 
+    /**
+     * Picks the blocks of {@code helpers.txt} that a {@link ShortReproducer} needs: those with a heading, such as
+     * {@code == open fcntl}, of which it uses a name. A heading may end with {@code if FLAG} or {@code unless FLAG},
+     * for a flag of {@link Placeholders}.
+     */
+    private static final class CHelpers {
+        /** The text before the first heading describes the format, and is skipped. */
+        private static final List<Helper> HELPERS = Stream.of(
+                        Resource.text(CHelpers.class, "helpers.txt").split("\n== "))
+                .skip(1)
+                .map(Helper::parse)
+                .toList();
 
+        /**
+         * {@code flag} is empty if the block has no condition. {@code needsFlagSet} is true for "if", and false for
+         * "unless".
+         */
+        private record Helper(String namePattern, String flag, boolean needsFlagSet, String code) {
+            static Helper parse(String block) {
+                String[] headingAndCode = block.split("\n", 2);
+                String heading = headingAndCode[0];
+                String[] namesAndCondition = heading.split(" (if|unless) ");
+                return new Helper(
+                        /* namePattern= */ namesAndCondition[0].replace(' ', '|'),
+                        /* flag= */ namesAndCondition.length > 1 ? namesAndCondition[1] : "",
+                        /* needsFlagSet= */ heading.contains(" if "),
+                        /* code= */ headingAndCode[1]);
+            }
+
+            boolean meetsCondition(Map<String, Object> values) {
+                if (flag.isEmpty()) {
+                    return true;
+                }
+                boolean isSet = String.valueOf(values.get(flag)).equals("1");
+                return isSet == needsFlagSet;
+            }
+        }
+
+        private CHelpers() {}
+
+        static List<String> neededBy(String code, Map<String, Object> values) {
+            List<String> needed = new ArrayList<>();
+            // A block may use earlier blocks, so choose from the last to the first.
+            for (int i = HELPERS.size() - 1; i >= 0; i--) {
+                Helper helper = HELPERS.get(i);
+                // The list's toString() is good enough here, since the text is only searched for identifiers.
+                String codeAndChosenHelpers = code + needed;
+                if (helper.meetsCondition(values) && usesIdentifier(codeAndChosenHelpers, helper.namePattern())) {
+                    needed.add(0, CTemplates.fill(helper.code(), values) + "\n");
+                }
+            }
+            return needed;
+        }
+
+        static boolean usesIdentifier(String code, String namePattern) {
+            // A helper's lines that start with "-- " are not C.
+            String withoutNotes = code.replaceAll("(?m)^-- .*", "");
+            return Pattern.compile("\\b(" + namePattern + ")\\b")
+                    .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))
+                    .find();
+        }
+    }
+
+    /**
+     * Lays out the C file of a {@link ShortReproducer}. A line of a helper that starts with a mark is moved: {@code ->
+     * setbuf(stdout, NULL);} goes to the top of {@code main()}.
+     */
+    private static final class CFileLayout {
+        /** Marks a paragraph for the comment at the top of the C file. */
+        private static final String COMMENT_MARK = "-- ";
+
+        /** Marks a statement for the top of {@code main()}. */
+        private static final String MAIN_MARK = "-> ";
+
+        /** Marks a statement that goes directly before the calls. If a parent forks children, each child runs it. */
+        private static final String PROCESS_MARK = "=> ";
+
+        private static final String MOVED_LINE = "(?m)^(#include|->|=>|--) .*\n";
+
+        /** Leaves room for three tabs in 100 columns. */
+        private static final int WIDTH = 78;
+
+        private CFileLayout() {}
+
+        static String source(
+                List<String> introduction,
+                String helpers,
+                List<String> parentStatements,
+                List<String> callStatements,
+                boolean takesArguments) {
+            String source = comment(Stream.concat(introduction.stream(), linesMarked(helpers, COMMENT_MARK)))
+                    + includes(helpers)
+                    + helpers.replaceAll(MOVED_LINE, "")
+                    + mainFunction(helpers, parentStatements, callStatements, takesArguments);
+            return withoutExtraBlankLines(source);
+        }
+
+        /** Asterisks in the text become dots, so that none can end the comment. */
+        private static String comment(Stream<String> paragraphs) {
+            return paragraphs
+                    .map(text -> String.join("\n * ", Wrap.words("", text.replace('*', '.'), WIDTH - " * ".length())))
+                    .collect(Collectors.joining("\n *\n * ", "/*\n * ", "\n */\n"));
+        }
+
+        private static String includes(String helpers) {
+            return linesMarked(helpers, "#include ")
+                    .distinct()
+                    .sorted()
+                    .map(file -> "#include " + file + "\n")
+                    .collect(Collectors.joining("", "#define _GNU_SOURCE\n", "\n"));
+        }
+
+        private static String mainFunction(
+                String helpers, List<String> parentStatements, List<String> callStatements, boolean takesArguments) {
+            String body = Stream.of(
+                            linesMarked(helpers, MAIN_MARK),
+                            parentStatements.stream(),
+                            linesMarked(helpers, PROCESS_MARK),
+                            callStatements.stream())
+                    .flatMap(lines -> lines)
+                    .map(line -> wrapStatement("\t" + line).stripTrailing() + "\n")
+                    .collect(Collectors.joining());
+            return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
+        }
+
+        /** A statement with a string literal stays whole. */
+        private static String wrapStatement(String line) {
+            int lastCommaThatFits = line.lastIndexOf(", ", WIDTH);
+            if (line.length() <= WIDTH || lastCommaThatFits < 0 || line.contains("\"")) {
+                return line;
+            }
+            int end = lastCommaThatFits + 1;
+            // The continuation line starts with the same tabs as this line, and then six spaces: these five, and the
+            // one after the comma.
+            String indent = line.replaceFirst("[^\t].*", "     ");
+            return line.substring(0, end) + "\n" + wrapStatement(indent + line.substring(end));
+        }
+
+        private static String withoutExtraBlankLines(String source) {
+            return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
+        }
+
+        private static Stream<String> linesMarked(String text, String mark) {
+            return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
+        }
+    }
 }

@@ -35,7 +35,7 @@ final class WrongValueCheck {
 
     void addCallAndCheck() throws NoShortReproducer {
         if (injectsIntoThisCall()) {
-            // Make the call's nth allocation fail. InjectionLoop sets the C variable nth.
+            // Make the call's nth allocation fail. The injection loop sets the C variable nth.
             body.add("fail_nth(nth);");
         }
         if (mismatch.kind() == Kind.WRONG_VMLCK) {
@@ -149,7 +149,7 @@ final class WrongValueCheck {
         String print = "printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);";
         boolean injectsIntoAnyCall = program.uses(Arg.FAIL_NTH);
         if (injectsIntoAnyCall) {
-            // Each child of InjectionLoop gets here. One that passes exits silently, so that the next is tried.
+            // Each child of the injection loop gets here. One that passes exits silently, so that the next is tried.
             body.add("if (" + passes + ")");
             body.add("\treturn 0;");
             body.add(print);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.StringJoiner;
 
 record PageAddress(int mm, int va) implements Comparable<PageAddress> {
-    /** A pseudo-page for the {@code LeakedSlots}. It sorts last. */
+    /** A pseudo-page for the leaked swap slots. It sorts last. */
     static final PageAddress LEAKED_SLOTS = new PageAddress(Memory.PROCESSES, 0);
 
     Call call(CallType type) {

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.StringJoiner;
-import java.util.stream.Collectors;
-import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -82,7 +82,7 @@ public record StateTable(
             return List.of();
         }
         List<String> lines = differences.get(0).lines("First difference: ");
-        if ( isPartial()) {
+        if (isPartial()) {
             lines.add("  Not every page was read after every call, so there may be an earlier one.");
         }
         return lines;
@@ -97,11 +97,11 @@ public record StateTable(
         if (differences.size() > MAX_DIFFERENCES) {
             lines.add("And " + (differences.size() - MAX_DIFFERENCES) + " more, which replay --html shows.");
         }
-        boolean noPageWasRead =  rowsByLastCall().isEmpty();
+        boolean noPageWasRead = rowsByLastCall().isEmpty();
         if (noPageWasRead) {
-             notes().forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
-        } else if (! whereReadingStopped().isEmpty()) {
-            lines.addAll(Wrap.words("",  whereReadingStopped(), WIDTH));
+            notes().forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
+        } else if (!whereReadingStopped().isEmpty()) {
+            lines.addAll(Wrap.words("", whereReadingStopped(), WIDTH));
         } else if (differences.isEmpty()) {
             lines.add("Base and patch do not differ in what was read of their pages.");
         }
@@ -112,7 +112,7 @@ public record StateTable(
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
-         rowsByLastCall().forEach((call, rows) -> {
+        rowsByLastCall().forEach((call, rows) -> {
             for (PageRow row : rows) {
                 PageReading onBase = row.base();
                 PageReading onPatched = row.tested();
@@ -156,7 +156,6 @@ public record StateTable(
     private static String words(PageReading page, List<PageField> fields) {
         return fields.stream().map(page::word).filter(word -> !word.isEmpty()).collect(Collectors.joining(" "));
     }
-
 
     private record Difference(int call, String pages, String base, String patch) {
         List<String> lines(String heading) {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
-import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
@@ -14,6 +13,7 @@ import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -168,7 +168,6 @@ final class StepReader {
         boolean isFreeWithTags = slot.use() == GuestState.Use.FREE && slot.savedTags();
         return !inPte && (slot.use() == GuestState.Use.COUNTED || isFreeWithTags);
     }
-
 
     /** One run of the failing program, with probes inserted after a step. More can be added while it is paused. */
     private static final class ProbedRun {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;

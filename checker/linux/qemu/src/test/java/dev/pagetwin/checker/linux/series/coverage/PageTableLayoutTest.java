@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.series.coverage.PatchCoverage.PageTableLayout;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;

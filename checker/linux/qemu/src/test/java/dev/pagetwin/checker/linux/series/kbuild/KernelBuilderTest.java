@@ -16,7 +16,6 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
-import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.fixture.Needs;

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.triage.timeline.PageWords.ContentText;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable.PageRow;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.page.Content;

@@ -49,7 +49,6 @@ record ProgramShape(
     private static final List<CallRow> ROWS = CallTable.rows();
     private static final List<String> FAMILIES = List.of("uffd", "vma", "swap", "sharing", "file");
 
-
     record MapWeights(int anonymous, int sharedFile, int privateFile, int droppable) {
         private static final MapWeights MOSTLY_PRIVATE_FILE = new MapWeights(1, 1, 12, 0);
 
@@ -185,5 +184,4 @@ record ProgramShape(
     private static void addPartner(int[] weights, CallType call, CallType partner, int divisor) {
         weights[partner.ordinal()] = Math.max(weights[partner.ordinal()], weights[call.ordinal()] / divisor);
     }
-
 }

@@ -16,7 +16,7 @@ public final class A64 {
     }
 
     /** Whether an instruction is B.cond, CBZ, CBNZ, TBZ or TBNZ. */
-    static boolean isConditionalBranch(int word) {
+    public static boolean isConditionalBranch(int word) {
         boolean isBCond = (word & 0xff000010) == 0x54000000;
         boolean isCompareOrTestAndBranch = (word & 0x7c000000) == 0x34000000;
         return isBCond || isCompareOrTestAndBranch;

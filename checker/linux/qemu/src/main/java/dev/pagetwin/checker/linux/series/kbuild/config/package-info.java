@@ -1,2 +1,2 @@
-/** The config options that a kernel is built with, and the {@code #if} conditions that depend on them. */
+/** The config options that a kernel is built with. */
 package dev.pagetwin.checker.linux.series.kbuild.config;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.series.kbuild.program;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.series.kbuild.SourceCopy;
-import dev.pagetwin.checker.linux.series.kbuild.files.SourceFilter;
-import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
+import dev.pagetwin.checker.linux.series.kbuild.SourceFilter;
+import dev.pagetwin.checker.linux.series.kbuild.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import java.io.IOException;
 import java.nio.file.Files;
