@@ -68,9 +68,8 @@ public final class Judge {
         this.patched = patched;
         this.kernel = kernel;
         this.baseBugs = new BaseKnowledge(baseline);
-
-        this.baseJudge = base == null ? null : new BaseJudge(base, changedCode);
         this.stop = stop;
+        this.baseJudge = base == null ? null : new BaseJudge(base, changedCode);
     }
 
     public void reportProgressTo(Consumer<String> progressListener) {
@@ -269,8 +268,8 @@ public final class Judge {
     }
 
     /**
-     * Looks for a failure on the base: shrinks the programs, and tries the quick ways to settle the
-     * matter. A failure that remains in doubt gets a slow {@link BaseInquiry}.
+     * Looks for a failure on the base: shrinks the programs, and tries the quick ways to settle the matter. A failure
+     * that remains in doubt gets a slow {@link BaseInquiry}.
      */
     private final class BaseJudge {
         private static final int NO_VARIANTS = 0;
