@@ -3,8 +3,11 @@ package dev.pagetwin.checker.linux.report;
 import static dev.pagetwin.checker.linux.report.TransitionNotes.noteLeftOut;
 import static dev.pagetwin.checker.linux.report.TransitionNotes.withCommas;
 
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
@@ -13,10 +16,13 @@ import dev.pagetwin.checker.linux.search.Scheduler.StrategyTotals;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Transition.Result;
+import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -75,9 +81,9 @@ public record SearchReport(
 
     private void noteUntestedProperties(KernelSummary summary, List<Transition> transitions) {
         if (isFinished()) {
-            StartValueNotes.addUnreached(summary, starts, transitions);
+            addUnreachedValues(summary, starts, transitions);
         }
-        StartValueNotes.addUnconfirmed(summary, transitions);
+        addUnconfirmedValues(summary, transitions);
     }
 
     private void noteHowSearchEnded(KernelSummary summary, TransitionNotes transitionNotes) {
@@ -204,5 +210,125 @@ public record SearchReport(
 
     private boolean isExhaustive() {
         return isExplore() && isFinished();
+    }
+
+    // Notes the untested values of start states, such as folio=pmd. A value is unreached if the budget ended first, and
+    // unconfirmed if the pages never showed it.
+
+    private static void addUnreachedValues(
+            KernelSummary summary, List<StartState> starts, List<Transition> transitions) {
+        Set<Dimension.Value> unreached =
+                starts.stream().flatMap(start -> start.values().stream()).collect(Collectors.toSet());
+        for (Transition transition : transitions) {
+            transition.from().start().values().forEach(unreached::remove);
+        }
+        if (!unreached.isEmpty() && !transitions.isEmpty()) {
+            summary.backgroundNote(
+                    Topic.SKIPPED,
+                    Phrases.count(unreached.size(), "value") + " of start states: not reached within the budget");
+            summary.detailNote(Topic.LEFT_OUT, names(unreached));
+        }
+    }
+
+    private static void addUnconfirmedValues(KernelSummary summary, List<Transition> transitions) {
+        Set<Dimension.Value> attempted = new HashSet<>();
+        Set<Dimension.Value> confirmed = new HashSet<>();
+        for (Transition transition : transitions) {
+            StartState start = transition.from().start();
+            // Only a transition that has read the pages right after building its start state can confirm a value.
+            boolean observesStartState =
+                    transition.after().moveCount() == 0 && !transition.pages().isEmpty();
+            if (observesStartState) {
+                // countsAsTestOf() drops the values that normally show in the pages, but cannot in this start state.
+                start.values().stream().filter(start::countsAsTestOf).forEach(attempted::add);
+                start.confirmedBy(transition.pages()).stream()
+                        .filter(start::countsAsTestOf)
+                        .forEach(confirmed::add);
+            }
+        }
+        Set<Dimension.Value> unconfirmed = new HashSet<>(attempted);
+        unconfirmed.removeAll(confirmed);
+        if (!unconfirmed.isEmpty()) {
+            summary.detailNote(
+                    Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
+        }
+    }
+
+    private static String names(Set<Dimension.Value> values) {
+        return Dimension.VALUES.stream()
+                .filter(values::contains)
+                .map(Object::toString)
+                .collect(Collectors.joining(", "));
+    }
+
+    /**
+     * The search's part of the JSON report. The names of the components, also in nested records, are the keys.
+     *
+     * @param compared the transitions that were compared in full with the base
+     * @param behaviourChanges null without a base, or if the search was cut short
+     */
+    record SearchJson(
+            List<StrategyJson> strategies,
+            long states,
+            int transitions,
+            long ranPatch,
+            long compared,
+            @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges) {
+        static SearchJson of(
+                List<StrategyTotals> rows,
+                List<Transition> transitions,
+                long stateCount,
+                @Nullable List<ReportedChange> changes) {
+            return new SearchJson(
+                    rows.stream().map(StrategyJson::of).toList(),
+                    stateCount,
+                    transitions.size(),
+                    transitions.stream().filter(Transition::ranPatch).count(),
+                    TransitionNotes.countWithResult(transitions, Result.COMPARED),
+                    changes == null
+                            ? null
+                            : changes.stream().map(ChangeJson::of).toList());
+        }
+
+        /** {@code possible} is 0 if it is unknown. {@code steps} is the cost of the tests that have run. */
+        record StrategyJson(String name, long run, long possible, long steps) {
+            static StrategyJson of(StrategyTotals row) {
+                return new StrategyJson(row.strategy().toString(), row.testsRun(), row.possible(), row.cost());
+            }
+        }
+
+        /**
+         * {@code now} is the value with the patch, {@code was} that without, and {@code also} has further observables
+         * that differ.
+         */
+        record ChangeJson(
+                String signature,
+                String category,
+                String observable,
+                String now,
+                String was,
+                Set<String> also,
+                int transitions,
+                boolean ranPatch,
+                String patch,
+                String counterexample,
+                List<String> program) {
+            static ChangeJson of(ReportedChange reported) {
+                Change change = reported.change();
+                Behaviour.Difference difference = change.difference();
+                return new ChangeJson(
+                        change.signature(),
+                        Output.lowerCaseName(difference.observable().category()),
+                        difference.observable().toString(),
+                        difference.now(),
+                        difference.was(),
+                        change.otherObservableNames(),
+                        change.transitions().size(),
+                        change.transitions().stream().anyMatch(Transition::ranPatch),
+                        reported.culprit().get(),
+                        String.valueOf(reported.file().getFileName()),
+                        change.program().toString().lines().toList());
+            }
+        }
     }
 }

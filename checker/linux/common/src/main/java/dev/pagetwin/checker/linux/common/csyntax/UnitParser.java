@@ -141,7 +141,7 @@ final class UnitParser {
     /** A macro call may lack its semicolon, so a closing parenthesis ends the unit too if {@code static} follows. */
     private void endIfCompleteAtTopLevel(String last, String next) {
         if (last.equals(";") || (last.equals(")") && next.equals("static"))) {
-            units.addAll(TopLevelParser.parse(pending));
+            units.addAll(parseTopLevel(pending));
             pending.clear();
         }
     }
@@ -159,6 +159,47 @@ final class UnitParser {
             units.add(Unit.of(kind, name, nesting.depth(), pending));
             pending.clear();
         }
+    }
+
+    /** Returns one unit of these tokens, or for an enum one unit for each enumerator. */
+    private static List<Unit> parseTopLevel(List<Token> tokens) {
+        List<String> words = tokens.stream().map(Token::text).toList();
+        int brace = words.indexOf("{");
+        // In "enum {" and "enum name {", the keyword is one of the two words before the brace.
+        boolean isEnum =
+                brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum");
+        boolean isDefineMacro =
+                words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(");
+        if (isEnum) {
+            return enumerators(tokens, brace);
+        }
+        if (isDefineMacro) {
+            // "DEFINE_MUTEX(lock)" and "static DEFINE_MUTEX(lock)" define the name "lock".
+            return List.of(definition(words.get(words.indexOf("(") + 1), tokens));
+        }
+        if (brace < 0 && DeclarationWords.onlyDeclares(words)) {
+            return List.of(Unit.of(Kind.DECLARATION, /* name= */ "", /* depth= */ 0, tokens));
+        }
+        return List.of(definition(DeclarationWords.definedName(words), tokens));
+    }
+
+    private static List<Unit> enumerators(List<Token> tokens, int brace) {
+        List<Unit> enumerators = new ArrayList<>();
+        int start = brace + 1;
+        for (int i = start; i < tokens.size(); i++) {
+            if (",}".contains(tokens.get(i).text())) {
+                String name = tokens.get(start).text();
+                if (Token.isName(name)) {
+                    enumerators.add(definition(name, tokens.subList(start, i)));
+                }
+                start = i + 1;
+            }
+        }
+        return enumerators;
+    }
+
+    private static Unit definition(String name, List<Token> tokens) {
+        return Unit.of(Kind.DEFINITION, name, /* depth= */ 0, tokens);
     }
 
     /**
@@ -242,6 +283,48 @@ final class UnitParser {
             // Directives and the SYM_ and EXPORT_ macros declare. But .inst is an instruction, and .L a local label.
             boolean declares = start.matches("(\\.(?!inst|L)|SYM_|EXPORT_).*");
             return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, /* name= */ "", /* depth= */ 1, line);
+        }
+    }
+
+    /** Tells the parsers what a piece of C outside a function declares, given the texts of its tokens. */
+    private static final class DeclarationWords {
+        private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
+
+        private static final String VARIABLE_ATTRIBUTES =
+                "__+(read_mostly|ro_after_init|.*init(data|const)|.*aligned.*|.*used|packed)";
+
+        private DeclarationWords() {}
+
+        static boolean onlyDeclares(List<String> words) {
+            boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
+            return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
+        }
+
+        /** A typedef's last name, or else the last before an initialiser, array size, body or closing parenthesis. */
+        static String definedName(List<String> words) {
+            boolean isTypedef = words.contains("typedef");
+            String name = "";
+            for (String word : words) {
+                if (!isTypedef && "=[{)".contains(word)) {
+                    break;
+                }
+                if (Token.isName(word) && !word.matches(VARIABLE_ATTRIBUTES)) {
+                    name = word;
+                }
+            }
+            return name;
+        }
+
+        /** The first name before a parenthesis, apart from annotations and names right after an opening parenthesis. */
+        static String functionName(List<String> words) {
+            for (int i = 0; i + 1 < words.size(); i++) {
+                boolean nested = i > 0 && words.get(i - 1).equals("(");
+                String word = words.get(i);
+                if (words.get(i + 1).equals("(") && Token.isName(word) && !nested && !ANNOTATIONS.contains(word)) {
+                    return word;
+                }
+            }
+            return "";
         }
     }
 }
