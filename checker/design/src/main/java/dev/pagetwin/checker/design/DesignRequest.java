@@ -28,7 +28,7 @@ record DesignRequest(
     }
 
     static DesignRequest forLoadedClass(Class<?> type, List<?> arguments) throws DesignException {
-        String name = type.getName() + DesignConstructors.formatArguments(type, arguments);
+        String name = type.getName() + DesignInstantiator.formatArguments(type, arguments);
         return new DesignRequest(name, classpathOf(type), /* source= */ null, loaderOf(type));
     }
 

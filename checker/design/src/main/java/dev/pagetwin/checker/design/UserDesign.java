@@ -1,16 +1,26 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.FieldValues;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.design.lines.LineCoverage.LineHits;
+import dev.pagetwin.checker.design.trace.FieldWriteFinder;
 import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.code.CallTracer;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.code.DesignScope;
+import dev.pagetwin.checker.model.code.FieldChange;
+import dev.pagetwin.checker.model.code.SourceFileSearch;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignParameters;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -21,10 +31,14 @@ import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
+import java.io.File;
+import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -128,24 +142,19 @@ public final class UserDesign implements Design {
         return loader.lineCoverage();
     }
 
-    Set<String> fieldsWithLeftovers() {
-        return inspector.fieldsWithLeftovers();
-    }
-
     @Override
     public DesignOrigin origin() {
-        return new UserOrigin(this);
+        return new UserOrigin();
     }
 
     @Override
     public DesignProbe probe() {
-        return new UserProbe(this);
+        return new UserProbe();
     }
 
     @Override
     public DesignScope scope() {
-        return new UserScope(
-                traits, inspector, () -> new UserDesign(request, loader, type, traits, booter.failingOnLeftovers()));
+        return new UserScope();
     }
 
     @Override
@@ -243,7 +252,159 @@ public final class UserDesign implements Design {
         return booter.boot(bounds, /* recorder= */ null);
     }
 
-    Kernel bootWithRecorder(Bounds bounds, HookRecorder recorder) {
-        return booter.boot(bounds, recorder);
+    /** Lets reports find a design's sources, and print a command that loads it again. */
+    private final class UserOrigin implements DesignOrigin {
+        @Override
+        public List<Class<?>> classes() {
+            return List.of(type);
+        }
+
+        @Override
+        public @Nullable Path findSource(String file) {
+            // A report names pagetwin's own files by their paths, and the design's files by their bare names.
+            if (file.contains("/")) {
+                return DesignOrigin.BUILT_IN.findSource(file);
+            }
+            for (Path directory : sourceDirectories()) {
+                if (Files.isRegularFile(directory.resolve(file))) {
+                    return directory.resolve(file);
+                }
+            }
+            return SourceFileSearch.findNearClass(type, classpath(), file);
+        }
+
+        private List<Path> sourceDirectories() {
+
+            return source == null ? List.of() : source.directories();
+        }
+
+        @Override
+        public List<String> loadArguments() {
+
+            if (source == null) {
+                return arguments(fullName(), classpath());
+            }
+            String parameters = DesignParameters.parameterListOf(name());
+            return arguments(source.file() + parameters, source.libraries());
+        }
+
+        private static List<String> arguments(String name, List<Path> classpath) {
+            String entries = classpath.stream()
+                    .map(path -> path.toAbsolutePath().normalize().toString())
+                    .distinct()
+                    .collect(Collectors.joining(File.pathSeparator));
+            List<String> arguments = new ArrayList<>(List.of("--design", name));
+            if (!entries.isEmpty()) {
+                arguments.addAll(List.of("--classpath", entries));
+            }
+            return arguments;
+        }
+
+        /** pagetwin rewrites the design's bytecode, so the hash also covers the classes that do the rewriting. */
+        @Override
+        public String digest() {
+            List<Path> rewritingCode = ClassFiles.locationsOf(UserDesign.class);
+            return Digest.of(fullName(), ClassFiles.digest(rewritingCode), ClassFiles.digest(classpath()));
+        }
+
+        /**
+         * Another name for counterexamples, so that a replay does not pick a built-in or sample design of this name.
+         */
+        @Override
+        public String resolveNameClash(String name) {
+            return "my-" + name;
+        }
+
+        @Override
+        public String whySymmetryIsOff() {
+            return "the design does not declare @Symmetric";
+        }
+    }
+
+    private final class UserProbe implements DesignProbe {
+        /** What one worker of a cluster has learnt. A field with leftovers held objects after all pages were freed. */
+        private record WorkerCoverage(LineHits lines, Set<String> fieldsWithLeftovers) implements Serializable {}
+
+        @Override
+        public boolean tracesCalls() {
+            return true;
+        }
+
+        @Override
+        public CallTracer newTracer(Bounds bounds) {
+            return new HookRecorder(bounds, recorder -> booter.boot(bounds, recorder));
+        }
+
+        /**
+         * The source line at which the design's method {@code hook} changed a field; null unless exactly one line fits.
+         */
+        @Override
+        public @Nullable String findLineOfChange(String hook, FieldChange change) {
+            return FieldWriteFinder.lineOf(type, hook, change);
+        }
+
+        @Override
+        public void showOutputOf(Runnable steps) {
+            DesignOutput.rerunAndPrint(steps);
+        }
+
+        @Override
+        public List<String> coverageNotes() {
+            return lineCoverage().notes();
+        }
+
+        @Override
+        public Serializable exportCoverage() {
+            return new WorkerCoverage(lineCoverage().hits(), Set.copyOf(inspector.fieldsWithLeftovers()));
+        }
+
+        @Override
+        public void mergeCoverage(Serializable exported) {
+            WorkerCoverage coverage = (WorkerCoverage) exported;
+            lineCoverage().merge(coverage.lines());
+            inspector.fieldsWithLeftovers().addAll(coverage.fieldsWithLeftovers());
+        }
+    }
+
+    private final class UserScope implements DesignScope {
+        @Override
+        public List<String> conditionsToReach() {
+            return inspector.conditionsToReach();
+        }
+
+        @Override
+        public List<String> notes() {
+            return inspector.notes();
+        }
+
+        @Override
+        public List<String> minorUntestedParts() {
+            return inspector.declaredFields();
+        }
+
+        @Override
+        public List<String> untestedParts() {
+            List<String> untested = new ArrayList<>(inspector.untestedParts());
+            if (traits.scrubs() && traits.hasTagStorageHooks()) {
+                untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
+            }
+            return untested;
+        }
+
+        @Override
+        public List<String> adviceForUntestedParts() {
+            if (inspector.fieldsWithLeftovers().isEmpty()) {
+                return List.of();
+            }
+            Design strict = new UserDesign(request, loader, type, traits, booter.failingOnLeftovers());
+            List<String> lines = new ArrayList<>(Watchdog.watch(() -> LeftoverRun.describe(strict)));
+            lines.addAll(inspector.linesToAdd());
+            return lines;
+        }
+
+        @Override
+        public @Nullable String fieldWithMostValues() {
+            return inspector.fieldWithMostValues();
+        }
     }
 }

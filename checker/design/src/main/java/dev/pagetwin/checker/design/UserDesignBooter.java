@@ -43,7 +43,7 @@ record UserDesignBooter(
             return bootInstance(bounds, design, recorder);
         } catch (Throwable e) {
             Throwable failure = CaughtExceptions.findRealFailure(e);
-            if (!DesignLoadSteps.isThrownInDesign(failure)) {
+            if (!ThrowSites.hasSiteInDesign(failure)) {
                 throw CaughtExceptions.rethrow(failure);
             }
             BadInput bootFailure =

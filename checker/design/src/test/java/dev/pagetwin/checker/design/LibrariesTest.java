@@ -142,7 +142,8 @@ class LibrariesTest {
         return switch (frontEnd) {
             case TEST -> UserDesign.of(testLoader().loadClass("example.Logged"), List.of(keyKind));
             case COMMAND_LINE -> UserDesign.load(name, classpath);
-            case WORKER -> UserDesign.load(name, ClassPathArchive.unpack(ClassPathArchive.pack(classpath)));
+            case WORKER ->
+                UserDesign.load(name, new UserDesignClasses().unpack(new UserDesignClasses().pack(classpath)));
         };
     }
 

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.design.lines.LineHits;
+import dev.pagetwin.checker.design.lines.LineCoverage.LineHits;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;

@@ -1,15 +1,22 @@
 package dev.pagetwin.checker.reviews;
 
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
@@ -26,12 +33,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * show the bug, searches for it alone. Otherwise it searches the preset exhaustively for any failure.
  */
 public final class ReviewAnswerer {
-    private final PresetSearcher searcher;
+    private static final long SEED = 1;
+
+    /** The budget of a random search for one bug. */
+    private static final long RANDOM_STEPS = 5_000_000;
+
     private final Stop stop;
+
+    private final Function<ExplorationSettings, ExplorationResult> explorer;
+
+    private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
 
     /** @param stop interrupts the review. The questions that are still open then get incomplete answers */
     public ReviewAnswerer(Function<ExplorationSettings, ExplorationResult> explorer, Stop stop) {
-        this.searcher = new PresetSearcher(explorer, stop);
+        this.explorer = explorer;
         this.stop = stop;
     }
 
@@ -87,7 +102,7 @@ public final class ReviewAnswerer {
     private Answer answerBySearch(Review review, Concern concern, Design design) {
         SeededBug bug = bugToFind(review, concern, design);
         if (bug != null) {
-            return searcher.searchForBug(bug);
+            return searchForBug(bug);
         }
         // asPosted() is false if the preset reaches a known bug, at which a search would stop.
         Design searched = concern.asPosted() ? design : review.fixedSeries();
@@ -102,7 +117,7 @@ public final class ReviewAnswerer {
 
     Answer replayOrSearch(SeededBug bug) {
         Answer replayed = replay(bug);
-        return replayed == null ? searcher.searchForBug(bug) : replayed;
+        return replayed == null ? searchForBug(bug) : replayed;
     }
 
     /** Null if the bug has no counterexample file, or if the replay does not show the bug. */
@@ -152,7 +167,82 @@ public final class ReviewAnswerer {
         return answers;
     }
 
+    // ---- searches
+
+    /** Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
-        return searcher.searchForAnyFailure(design, preset);
+        return answersByDesignAndPreset.computeIfAbsent(
+                new DesignInPreset(design, preset),
+                _ -> searchExhaustively(searchSettings(design, preset), /* bug= */ null));
     }
+
+    private Answer searchForBug(SeededBug bug) {
+        boolean mustShowAsWrongResult = bug.compare() == Compare.RESULTS;
+        if (mustShowAsWrongResult) {
+            return searchAtRandom(bug);
+        }
+        ExplorationSettings forThisBugOnly = searchSettings(bug.design(), bug.preset())
+                .withCompare(bug.compare())
+                .withWantedFailures(bug::isShownBy);
+        return searchExhaustively(forThisBugOnly, bug);
+    }
+
+    /**
+     * For a bug that must show as a wrong result: an exhaustive search would stop at the first wrong internal state.
+     */
+    private Answer searchAtRandom(SeededBug bug) {
+        SeededBugSearch.SearchedBug result = new SeededBugSearch(SEED, stop)
+                .findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
+        return new Answer(
+                bug.design(),
+                Presets.get(bug.preset()),
+                result.stepsSearched(),
+                /* incompleteBecause= */ "random steps did not find this bug, and are no proof",
+                result.counterexample());
+    }
+
+    private static ExplorationSettings searchSettings(Design design, String presetName) {
+        // A design may override the preset's profile.
+        Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
+        // Symmetry is safe if the design keeps no other state than the saved tags of each swap slot.
+        return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.addsOnlyTagsPerSlot());
+    }
+
+    private Answer searchExhaustively(ExplorationSettings settings, @Nullable SeededBug bug) {
+        Preset preset = settings.preset();
+        Design design = settings.design();
+        if (design == null) {
+            throw new IllegalArgumentException("a question without a design");
+        }
+        if (stop.shouldStop()) {
+            return new Answer(
+                    design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
+        }
+        ExplorationResult explored = explorer.apply(settings);
+        List<Op> failing = explored.failingSteps();
+        Counterexample cex = failing == null
+                ? null
+                : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compareForReplay(), bug, preset, failing);
+        long statesVisited = explored.outcome().distinctStates();
+        return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
+    }
+
+    /** Why a search is no proof, or null if it is one. */
+    private static @Nullable String whyIncomplete(ExplorationResult explored) {
+        if (!explored.isExhausted()) {
+            return "the search ended early";
+        }
+        // A search for one bug ignores other failures, but does not explore the states that come after them.
+        if (explored.ignoredFailures() > 0) {
+            return "another bug hides some states; explore shows it";
+        }
+        // The tests above have passed, so progress is unproven only if some state could not be decided.
+        if (!explored.provesProgress()) {
+            return "the search for deadlocks reached its limit";
+        }
+        // A preset such as swap+fork proves little if no page was both swapped and forked.
+        return explored.featuresNeverTogether() ? "the features never acted on the same page" : null;
+    }
+
+    private record DesignInPreset(Design design, String preset) {}
 }

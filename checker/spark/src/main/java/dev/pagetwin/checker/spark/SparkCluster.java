@@ -1,24 +1,38 @@
 package dev.pagetwin.checker.spark;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.cluster.Cluster.Job;
 import dev.pagetwin.checker.common.cluster.ClusterException;
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 import org.apache.hadoop.fs.Path;
+import org.apache.spark.ExceptionFailure;
+import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -105,7 +119,7 @@ final class SparkCluster implements SearchCluster {
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {
-            throw SparkFailures.toIOExceptionOrRethrow(e);
+            throw toIOExceptionOrRethrow(e);
         }
     }
 
@@ -134,7 +148,7 @@ final class SparkCluster implements SearchCluster {
             refusedTasks.check(spark);
             return results;
         } catch (Exception e) {
-            throw SparkFailures.toIOExceptionOrRethrow(e);
+            throw toIOExceptionOrRethrow(e);
         }
     }
 
@@ -165,6 +179,104 @@ final class SparkCluster implements SearchCluster {
             throw new UncheckedIOException(e);
         } finally {
             spark.stop();
+        }
+    }
+
+    /**
+     * Rethrows an unchecked cause from pagetwin's own code, and otherwise returns a {@code ClusterException}. It takes
+     * any {@code Exception}, because Spark's Scala does not declare checked ones.
+     */
+    private static IOException toIOExceptionOrRethrow(Exception e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ClusterException known) {
+                return known;
+            }
+            // A wrapper around a ClusterException is skipped: the next iteration returns that ClusterException.
+            boolean isWrapper = cause.getCause() instanceof ClusterException;
+            if (cause instanceof RuntimeException own && !isWrapper && isOurs(own)) {
+                throw own;
+            }
+        }
+        if (e instanceof SparkException || e instanceof IOException) {
+            return new ClusterException("the cluster job failed: " + SparkEngine.firstLine(e));
+        }
+        if (e instanceof RuntimeException unchecked) {
+            throw unchecked;
+        }
+        return new IOException(e);
+    }
+
+    private static boolean isOurs(RuntimeException e) {
+        StackTraceElement[] trace = e.getStackTrace();
+        return trace.length > 0 && trace[0].getClassName().startsWith("dev.pagetwin.");
+    }
+
+    /**
+     * Remembers whether a task has thrown {@link Unsupported}. Spark runs a failed task again, and a design that is not
+     * deterministic may then pass, so the error would be lost.
+     */
+    private static final class RefusedTasks extends SparkListener {
+        private volatile @Nullable String reason;
+
+        @Override
+        public void onTaskEnd(SparkListenerTaskEnd task) {
+            if (task.reason() instanceof ExceptionFailure failure
+                    && failure.className().equals(Unsupported.class.getName())) {
+                reason = failure.description();
+            }
+        }
+
+        /** @throws Unsupported if a task has thrown it */
+        void check(JavaSparkContext spark) throws TimeoutException {
+            spark.sc().listenerBus().waitUntilEmpty(TimeUnit.HOURS.toMillis(1));
+            String refusal = reason;
+
+            if (refusal != null) {
+                throw new Unsupported(refusal);
+            }
+        }
+    }
+
+    /** Spark carries jobs and results only as bytes, so that pagetwin's own class loader can deserialise them. */
+    private static final class SerialisedJobs {
+        private SerialisedJobs() {}
+
+        static byte[] run(byte[] job) {
+            return serialise(((Job<?>) deserialise(job)).run());
+        }
+
+        static byte[] serialise(Object object) {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+                out.writeObject(object);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return bytes.toByteArray();
+        }
+
+        static Object deserialise(byte[] bytes) {
+            try (ObjectInputStream in = new ApplicationObjectStream(new ByteArrayInputStream(bytes))) {
+                return in.readObject();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            } catch (ClassNotFoundException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        /** Resolves classes from the application jar, which executors receive after they start. */
+        private static final class ApplicationObjectStream extends ObjectInputStream {
+            private ApplicationObjectStream(InputStream in) throws IOException {
+                super(in);
+            }
+
+            /** @throws ClassNotFoundException if pagetwin's class loader lacks the class */
+            @Override
+            protected Class<?> resolveClass(ObjectStreamClass described) throws ClassNotFoundException {
+                return Class.forName(
+                        described.getName(), /* initialize= */ false, SerialisedJobs.class.getClassLoader());
+            }
         }
     }
 }

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.bench.mutation;
 import dev.pagetwin.checker.jqwik.ImplementationChains;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.manager.Manager;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitrary;
@@ -13,24 +11,9 @@ import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Mutates the implementation, and tests it with the jqwik chains of {@code ImplementationTest}. */
-final class ChainsTarget implements MutationTarget {
+final class ChainsTarget extends ImplTarget {
     /** How many chains jqwik tries for a property by default. */
     private static final int DEFAULT_TRIES = 1_000;
-
-    @Override
-    public String packageName() {
-        return Kernel.class.getPackageName();
-    }
-
-    @Override
-    public boolean includes(String className) {
-        return !className.startsWith(Manager.class.getPackageName());
-    }
-
-    @Override
-    public boolean crashCountsAsKill() {
-        return true;
-    }
 
     @Override
     public List<Group> groups() {

@@ -17,7 +17,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Mutates the implementation, and tests it with the runs of {@code ReferenceSearchTest} and the seeded bugs. */
-final class ImplTarget implements MutationTarget {
+class ImplTarget implements MutationTarget {
     @Override
     public String packageName() {
         return Kernel.class.getPackageName();

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.common.report;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -20,6 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Formats the result of a run as text, JSON or HTML. */
 public record RunReport(String command, RunResult result) {
@@ -99,7 +101,14 @@ public record RunReport(String command, RunResult result) {
     }
 
     public Record json() {
-        return RunJson.of(command, result);
+        Record extraMembers = result.json();
+        return new Document(
+                command,
+                Output.lowerCaseName(result.verdict()),
+                result.lastLine(),
+                result.tests().stream().map(TestJson::of).toList(),
+                extraMembers == null ? result.summary() : null,
+                extraMembers);
     }
 
     public void writeHtml(Path directory, RunContext context) {
@@ -155,5 +164,51 @@ public record RunReport(String command, RunResult result) {
                 "Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
         return new RunPage(command, result.verdictLine(), whatWasTested(), /* found= */ List.of(), sections, json())
                 .html();
+    }
+
+    /** {@code because} is the last line of the text report. {@code summary} is null if {@code target} is present. */
+    private record Document(
+            String command,
+            String verdict,
+            String because,
+            List<TestJson> tests,
+            @Json.OmitNull @Nullable List<String> summary,
+            @Json.Inline @Nullable Record target) {}
+
+    private record TestJson(
+            String name,
+            String verdict,
+            String message,
+            @Json.OmitNull @Nullable OutcomeRows outcomes,
+            @Json.OmitNull @Nullable String detail,
+            @Json.Inline @Nullable FailureJson failure) {
+        static TestJson of(TestResult test) {
+            // For a failure, FailureJson holds the detail instead.
+            boolean includesDetail =
+                    test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
+            return new TestJson(
+                    test.name(),
+                    Output.lowerCaseName(test.verdict()),
+                    test.message(),
+                    test.outcomes(),
+                    includesDetail ? test.detail() : null,
+                    test.verdict() == Verdict.FAIL ? FailureJson.of(test) : null);
+        }
+    }
+
+    /** The members that only a failed test has. {@code counterexample} is null if no file was written. */
+    private record FailureJson(
+            String signature,
+            boolean known,
+            String detail,
+            @Nullable String counterexample) {
+        static FailureJson of(TestResult test) {
+            Path file = test.counterexample();
+            return new FailureJson(
+                    test.signature(),
+                    test.isKnownFailure(),
+                    test.detail(),
+                    file == null ? null : String.valueOf(file.getFileName()));
+        }
     }
 }

@@ -18,7 +18,7 @@ import org.objectweb.asm.Type;
 
 /**
  * The run-time side of the guards, which keep a design from ending the process, blocking, or depending on chance.
- * {@link CallGuardingVisitor} and {@link WorkCountingVisitor} name the public methods in strings: rename those too.
+ * {@link GuardWriter} names the public methods in strings: rename those too.
  */
 public final class CallGuards {
     private static final List<CallGuard> EXITS = List.of(

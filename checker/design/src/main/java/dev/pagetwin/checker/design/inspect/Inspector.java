@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -131,7 +132,7 @@ public final class Inspector {
         return notes;
     }
 
-    /** The fields that have broken the {@link LeakRule}. A cluster's driver adds those of its workers. */
+    /** The fields that have broken the {@code LeakRule}. A cluster's driver adds those of its workers. */
     public Set<String> fieldsWithLeftovers() {
         return fieldsWithLeftovers;
     }
@@ -211,6 +212,64 @@ public final class Inspector {
         private static long valueOf(Object object) {
             boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
             return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);
+        }
+    }
+
+    /** Ends the run if a method changes a field while the checker calls it, which could hide a bug. */
+    private static final class FieldWatch implements QueryWatch {
+        /**
+         * A large machine has many queries in a step, and large fields, so it hashes only this many objects for each.
+         */
+        private static final int OBJECTS_PER_QUERY = 8;
+
+        private final Object design;
+        private final List<Field> fields;
+        private final boolean takesSamples;
+        private final Function<String, Unsupported> refusal;
+        private final long[] hashes;
+        private int queriesToSkip;
+        private int cost;
+
+        FieldWatch(Object design, List<Field> fields, boolean takesSamples, Function<String, Unsupported> refusal) {
+            this.design = design;
+            this.fields = fields;
+            this.takesSamples = takesSamples;
+            this.refusal = refusal;
+            this.hashes = new long[fields.size()];
+        }
+
+        @Override
+        public void before() {
+            if (queriesToSkip == 0) {
+                for (int i = 0; i < hashes.length; i++) {
+                    hashes[i] = hash(fields.get(i));
+                }
+            }
+        }
+
+        /** @throws Unsupported if a field has changed */
+        @Override
+        public void after(String method) {
+            if (queriesToSkip > 0) {
+                queriesToSkip--;
+                return;
+            }
+            cost = 0;
+            for (int i = 0; i < hashes.length; i++) {
+                if (hash(fields.get(i)) != hashes[i]) {
+                    throw refusal.apply(
+                            method + " changes the field " + fields.get(i).getName()
+                                    + " when the checker calls it, which can hide a bug; let it only read, or mark the field"
+                                    + " @Scratch if no hook depends on it");
+                }
+            }
+            queriesToSkip = takesSamples ? cost / OBJECTS_PER_QUERY : 0;
+        }
+
+        private long hash(Field field) {
+            ObjectHash hash = ObjectHash.exact(ReflectedClasses.read(field, design), design);
+            cost += hash.cost();
+            return hash.value();
         }
     }
 }

@@ -2,13 +2,22 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.Label;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -76,11 +85,54 @@ public final class TestStaticsCheck {
     }
 
     private static void refuseReplaceableLambda(Field field) {
-        if (ReplaceableLambdas.existIn(field) && ReflectedClasses.isUserClass(field.getDeclaringClass())) {
+        if (hasReplaceableLambda(field) && ReflectedClasses.isUserClass(field.getDeclaringClass())) {
             throw refusal(
                     field,
                     "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
         }
+    }
+
+    /** Such a field is refused, since different lambdas of one class can have the same {@link PortableHash}. */
+    private static boolean hasReplaceableLambda(Field field) {
+        // The class of a lambda is a hidden class.
+        return replaceableValues(field).stream()
+                .anyMatch(value -> value != null && value.getClass().isHidden());
+    }
+
+    private static List<@Nullable Object> replaceableValues(Field field) {
+        List<@Nullable Object> replaceable = new ArrayList<>();
+        if (!isFinal(field)) {
+            replaceable.add(read(field));
+        }
+        ObjectGraph.walk(field.getDeclaringClass(), field, object -> {
+            if (isMutableContainer(object)) {
+                DirectReferences.forEach(object, (label, child) -> {
+                    // The comparator of a sorted collection cannot be replaced.
+                    if (!label.equals(Label.COMPARATOR)) {
+                        replaceable.add(child);
+                    }
+                });
+            } else if (ReflectedClasses.isUserClass(object.getClass())) {
+                ReflectedClasses.fields(object.getClass()).stream()
+                        .filter(part -> !isFinal(part))
+                        .forEach(part -> replaceable.add(ReflectedClasses.read(part, object)));
+            }
+        });
+        return replaceable;
+    }
+
+    private static boolean isMutableContainer(Object object) {
+        boolean isContainer = object instanceof Map
+                || object instanceof Collection
+                || object instanceof Object[]
+                || object instanceof AtomicReference
+                || object instanceof ThreadLocal;
+        // List.of() and the immutable collections of libraries are recognised by the name of their class.
+        return isContainer && !object.getClass().getName().contains("Immutable");
+    }
+
+    private static boolean isFinal(Field field) {
+        return Modifier.isFinal(field.getModifiers());
     }
 
     private static @Nullable Object read(Field field) {
@@ -94,5 +146,61 @@ public final class TestStaticsCheck {
     private static BadInput refusal(Field field, String problem) {
         return new BadInput(name(field) + ": " + problem
                 + ", and pagetwin reloads the class; pass parameters to the design's constructor instead");
+    }
+
+    /**
+     * What a design's static field holds if no JUnit test has set it. Objects of classes from different loaders are
+     * never {@code equals}, so values are compared by {@link PortableHash}.
+     */
+    private interface StaticFieldDefault {
+        boolean matches(@Nullable Object value);
+
+        /**
+         * {@code initial} and {@code afterUse} differ if the design fills the field itself.
+         *
+         * @param isUsedAsCache whether the design has used the field, and only through {@code computeIfAbsent}
+         */
+        static StaticFieldDefault of(@Nullable Object initial, @Nullable Object afterUse, boolean isUsedAsCache) {
+            if (isUsedAsCache && initial instanceof Map<?, ?> map && map.isEmpty() && afterUse != null) {
+                return new Cache(Cache.entryHashes(afterUse));
+            }
+            return new EitherValue(PortableHash.of(initial), PortableHash.of(afterUse));
+        }
+
+        record EitherValue(long initialHash, long hashAfterUse) implements StaticFieldDefault {
+            @Override
+            public boolean matches(@Nullable Object value) {
+                long hash = PortableHash.of(value);
+                return hash == initialHash || hash == hashAfterUse;
+            }
+        }
+
+        /**
+         * A test may add other keys to a cache than pagetwin's run did, so only common keys are compared. That is safe:
+         * if the reloaded design later adds such a key, {@link StaticStateCheck} refuses it.
+         */
+        record Cache(Map<Long, Long> knownEntries) implements StaticFieldDefault {
+            @Override
+            public boolean matches(@Nullable Object cache) {
+                if (cache == null) {
+                    return false;
+                }
+                for (Map.Entry<Long, Long> entry : entryHashes(cache).entrySet()) {
+                    Long knownValue = knownEntries.get(entry.getKey());
+                    if (knownValue != null && !knownValue.equals(entry.getValue())) {
+                        return false;
+                    }
+                }
+                return true;
+            }
+
+            private static Map<Long, Long> entryHashes(Object map) {
+                Map<Long, Long> hashes = new HashMap<>();
+                for (TableEntry entry : TableEntry.entriesOf(map)) {
+                    hashes.put(PortableHash.of(entry.key()), PortableHash.of(entry.value()));
+                }
+                return hashes;
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.design.lines;
 
 import java.io.IOException;
+import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.util.ArrayList;
@@ -182,4 +183,7 @@ public final class LineCoverage {
         classes.forEach(lines::addClass);
         return Stream.concat(lines.notes().stream(), problems.stream()).toList();
     }
+
+    /** The probes that a worker's copy of a design has hit, by JaCoCo's checksum of each class file. */
+    public record LineHits(Map<Long, BitSet> probes) implements Serializable {}
 }

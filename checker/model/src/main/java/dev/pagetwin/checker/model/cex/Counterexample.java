@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.model.harm.Harm;
 import dev.pagetwin.checker.model.harm.RiskReplay;
 import dev.pagetwin.checker.model.harm.RunPastDivergence;
@@ -10,9 +11,11 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -46,6 +49,8 @@ public record Counterexample(
         Divergence divergence,
         @Nullable Impact impact,
         String why) {
+    private static final int DIGEST_LENGTH = 8;
+    private static final String ELLIPSIS = "...";
 
     /** An operation and the specification's result. */
     public record Step(Op op, Result result) {
@@ -111,16 +116,25 @@ public record Counterexample(
      *     step
      */
     public Counterexample {
-        CounterexampleValidator.checkTextFields(id, title, design, bug, preset, source, why);
+        requireValid("id", id, CexTextRules.isName(id));
+        requireValid("title", title, isFieldValue(title));
+        requireValid("design", design, CexTextRules.isDesignName(design));
+        if (bug != null) {
+            // The file says "bug none" if no bug was planted in the implementation, so no bug may have that name.
+            requireValid("bug", bug, CexTextRules.isName(bug) && !bug.equals("none"));
+        }
+        requireValid("preset", preset, CexTextRules.isPresetName(preset));
+        requireValid("source", source, isFieldValue(source));
+        requireValid("why", why, why.isEmpty() || isFieldValue(why));
 
         description = CexTextWrapper.rewrapDescription(List.copyOf(description));
-        CounterexampleValidator.checkDescription(description);
+        checkDescription(description);
 
         steps = List.copyOf(steps);
-        CounterexampleValidator.checkSteps(bounds, steps, impact);
+        checkSteps(bounds, steps, impact);
 
         divergence = DivergenceSanitiser.sanitise(divergence);
-        CounterexampleValidator.checkDivergence(divergence, steps.size());
+        checkDivergence(divergence, steps.size());
     }
 
     /** @throws IllegalArgumentException if the run did not diverge */
@@ -140,7 +154,7 @@ public record Counterexample(
         List<String> description = List.of("Found by search.");
         return new Counterexample(
                 id,
-                CounterexampleNames.generateTitle(DivergenceSanitiser.sanitise(divergence)),
+                generateTitle(DivergenceSanitiser.sanitise(divergence)),
                 design,
                 /* bug= */ null,
                 preset,
@@ -183,7 +197,7 @@ public record Counterexample(
      * A copy with a generated id that ends in a digest of the machine and steps, such as {@code mte-unuse-3af631fe}.
      */
     public Counterexample withIdFromSteps() {
-        return withIdAndTitle(CounterexampleNames.generateId(this), title);
+        return withIdAndTitle(generateId(), title);
     }
 
     /** All steps, including those after the divergence. */
@@ -270,6 +284,72 @@ public record Counterexample(
                 copy.divergence,
                 copy.impact,
                 copy.why);
+    }
+
+    private static String generateTitle(Divergence divergence) {
+        String summary = divergence.summary();
+        if (summary.length() <= CexLimits.MAX_VALUE_LENGTH) {
+            return summary;
+        }
+        String start = summary.substring(0, CexLimits.MAX_VALUE_LENGTH - ELLIPSIS.length());
+        return start.strip() + ELLIPSIS;
+    }
+
+    /** An id such as {@code mte-unuse-3af631fe}. The digest gives different runs different file names. */
+    private String generateId() {
+        String digest = Digest.of(
+                design,
+                CexPrinter.formatBounds(bounds),
+                CexPrinter.formatProfile(bounds.profile()),
+                compare.name(),
+                ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
+        Op failingOp = steps.getLast().op();
+        // The operation may take half of the id's length, and the design gets what is left.
+        String operation = CexTextRules.toKebabCase(Ops.kindOf(failingOp).name(), CexLimits.MAX_NAME_LENGTH / 2);
+        String suffix = "-" + operation + "-" + digest.substring(0, DIGEST_LENGTH);
+        return CexTextRules.toKebabCase(design, CexLimits.MAX_NAME_LENGTH - suffix.length()) + suffix;
+    }
+
+    // ---- each component must survive being written to a file and parsed again
+
+    private static boolean isFieldValue(String text) {
+        return CexTextRules.isFreeText(text, CexLimits.MAX_VALUE_LENGTH);
+    }
+
+    private static void checkDescription(List<String> lines) {
+        boolean startsWithText = !lines.isEmpty() && !lines.get(0).isBlank();
+        requireValid("description", "", startsWithText);
+        for (String line : lines) {
+            requireValid("description", line, CexTextRules.isDescriptionLine(line, CexLimits.MAX_DESCRIPTION_LENGTH));
+        }
+    }
+
+    private static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact impact) {
+        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
+        requireValid("steps", steps.toString(), CexStepReader.canBeReadBack(bounds, steps));
+        if (impact != null) {
+            String harm = impact.harm().words();
+            requireValid("harm", harm, CexTextRules.isFreeText(harm, CexLimits.MAX_DESCRIPTION_LENGTH));
+            requireValid("steps", impact.steps().toString(), CexStepReader.canBeReadBack(bounds, impact.steps()));
+        }
+    }
+
+    private static void checkDivergence(Divergence divergence, int lastStep) {
+        requireValid("step", "step " + divergence.step(), divergence.step() == lastStep);
+        String breaks = String.join(", ", divergence.broken());
+        boolean fitsOnLine = breaks.length() <= CexLimits.MAX_VALUE_LENGTH;
+        requireValid("breaks", breaks, fitsOnLine && areDistinctPropertyNames(divergence.broken()));
+    }
+
+    private static boolean areDistinctPropertyNames(List<String> names) {
+        return names.stream().allMatch(CexTextRules::isPropertyName)
+                && names.stream().distinct().count() == names.size();
+    }
+
+    private static void requireValid(String field, String value, boolean isValid) {
+        if (!isValid) {
+            throw new IllegalArgumentException("a counterexample's " + field + " cannot be '" + value + "'");
+        }
     }
 
     private final class Copy {

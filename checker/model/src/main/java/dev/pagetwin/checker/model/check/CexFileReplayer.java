@@ -11,10 +11,14 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.Reproduction;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.report.FailureSentence;
+import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -23,6 +27,7 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,8 +48,6 @@ public final class CexFileReplayer {
 
     private final Compare compare;
 
-    private final SeededBugReplayer seededBugs = new SeededBugReplayer();
-
     private final List<TestResult> tests = new ArrayList<>();
 
     private final UnrunFiles unrun = new UnrunFiles();
@@ -58,6 +61,11 @@ public final class CexFileReplayer {
     private final RunContext context;
 
     private final Set<String> bugsLeftOut = new HashSet<>();
+
+    private final Replay verifier = new Replay(Run::of);
+
+    private final List<TestResult> notReproduced = new ArrayList<>();
+    private final Set<String> reproducedBugIds = new HashSet<>();
 
     CexFileReplayer(@Nullable Design chosenDesign, Compare compare, RunContext context) {
         this.chosenDesign = chosenDesign;
@@ -148,10 +156,43 @@ public final class CexFileReplayer {
         }
         String bug = cex.bug();
         try {
-            return bug == null ? replayOnDesign(file, design, cex.compare()) : seededBugs.replay(file, bug, design);
+            return bug == null ? replayOnDesign(file, design, cex.compare()) : replaySeededBug(file, bug, design);
         } catch (ReferenceBug referenceBug) {
             return failureOfReference(file, referenceBug);
         }
+    }
+
+    /**
+     * A seeded bug's file passes if its steps still fail as recorded, and pass on the reference design. If only details
+     * such as the wording differ, the file passes with a remark that it is out of date.
+     *
+     * @throws BadInput if the replay would take too long
+     */
+    private TestResult replaySeededBug(CexFile file, String bug, Design design) {
+        Counterexample cex = file.counterexample();
+        CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToRun(cex));
+        // findings() is strict. reproduces() tests only the results and the failure.
+        List<String> problems = verifier.findings(cex, design, Designs.reference());
+        String message = String.join("; ", problems);
+        if (!problems.isEmpty() && !Reproduction.reproduces(cex, design, Designs.reference())) {
+            TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
+                    .withDetail("If the file is out of date, record it again or delete it.")
+                    .withSignature(cex.id() + ": " + message)
+                    .withLocation(Locations.ofStaleFile(file.name()));
+            notReproduced.add(result);
+            return result;
+        }
+        reproducedBugIds.add(bug);
+        String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
+        Run replayed = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        String sentence = FailureSentence.of(cex.withThrowSiteOf(replayed.divergence()));
+        return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ true, sentence + outdated));
+    }
+
+    private Map<String, Boolean> isReproducedById() {
+        Map<String, Boolean> isReproducedById = new LinkedHashMap<>();
+        SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproducedBugIds.contains(bug.id())));
+        return isReproducedById;
     }
 
     /** Every design builds on the reference, so steps that fail there too are reported for the reference. */
@@ -209,7 +250,7 @@ public final class CexFileReplayer {
     }
 
     List<TestResult> notReproduced() {
-        return seededBugs.notReproduced();
+        return notReproduced;
     }
 
     /** Whether a file was not a step file, and so has named its own design. */
@@ -225,7 +266,7 @@ public final class CexFileReplayer {
         int testsRun = (int) tests.stream()
                 .filter(test -> !test.isSkipped() && !test.isInconclusive())
                 .count();
-        Map<String, Boolean> caught = chosenDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>();
+        Map<String, Boolean> caught = chosenDesign == null ? isReproducedById() : new LinkedHashMap<>();
         caught.keySet().removeAll(bugsLeftOut);
         return new ReplaySummary(
                 testsRun,

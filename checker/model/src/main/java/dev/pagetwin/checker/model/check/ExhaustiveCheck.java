@@ -8,13 +8,20 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.input.DesignName;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +72,7 @@ public record ExhaustiveCheck(
             boolean verbose,
             FailureWriter writer,
             RunContext context) {
-        List<ExplorationSettings> searches = new ExhaustivePlan(this).searches();
+        List<ExplorationSettings> searches = searches();
         return new ExhaustiveRunner(this, searches, explorer, remote, context)
                 .run(engine, verbose, writer)
                 .result();
@@ -77,10 +84,9 @@ public record ExhaustiveCheck(
         try {
             // Save time by not checking the specification's own invariants. Some statistics are then missing, but a
             // JUnit test does not print them anyway.
-            searches = new ExhaustivePlan(this)
-                    .searches().stream()
-                            .map(settings -> settings.withTrustInSpecification(true))
-                            .toList();
+            searches = searches().stream()
+                    .map(settings -> settings.withTrustInSpecification(true))
+                    .toList();
         } catch (Unsupported limit) {
             return skippedResult(String.valueOf(limit.getMessage()));
         }
@@ -110,5 +116,95 @@ public record ExhaustiveCheck(
         // A JUnit test prints only the conclusion, so the conclusion must also name the rules that need review.
         parts.addAll(DesignCoverage.reviewNotes(outcome.rulesForReview()));
         return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
+    }
+
+    // ---- the searches, each of one preset
+
+    List<Preset> selectedPresets() {
+        if (!presets.isEmpty()) {
+            return PresetSelection.expandNames("--preset", presets);
+        }
+
+        return wantedBug == null ? Presets.exhaustible() : List.of(Presets.get(wantedBug.preset()));
+    }
+
+    private List<ExplorationSettings> searches() {
+
+        List<Preset> supported = DesignPresets.supportedBy(selectedPresets(), design);
+        boolean looksForAnyBugOfDesign = !specOnly && wantedBug == null;
+        if (looksForAnyBugOfDesign) {
+            // CPU models treat contpte differently, so a preset with contpte is searched once for each.
+            supported = DesignPresets.onEachCpu(supported, design);
+        }
+        List<ExplorationSettings> searches = new ArrayList<>();
+        for (Preset preset : supported) {
+            searches.add(settingsFor(preset));
+        }
+        if (!specOnly) {
+            // The search must be able to save and restore the design's state.
+            Explorer.requireSnapshots(design, searches.get(0).preset());
+        }
+        boolean isUnlimited = depth == ExplorationSettings.NO_DEPTH_LIMIT && maxStates == Long.MAX_VALUE;
+        if (isUnlimited) {
+            // This throws if the design has infinitely many states, since the search would never end.
+            design.checkFinite();
+        }
+        return searches;
+    }
+
+    private ExplorationSettings settingsFor(Preset preset) {
+        Design designToSearch = specOnly ? null : design;
+        ExplorationSettings settings = ExplorationSettings.wholePreset(
+                        adaptedToDesign(preset), designToSearch, usesSymmetry())
+                .withCompare(compare)
+                .withDepthLimit(depth)
+                .withMaxStates(maxStates);
+        SeededBug bug = onlyBugToReport();
+        return bug == null ? settings : settings.withWantedFailures(bug::isShownBy);
+    }
+
+    private Preset adaptedToDesign(Preset preset) {
+        return wantedBug == null
+                ? PresetVariants.forExhaustiveSearch(preset, design)
+                : DesignPresets.withProfileOfDesign(preset, design);
+    }
+
+    /** The bug whose failure alone ends the search, or null if any failure ends it. */
+    private @Nullable SeededBug onlyBugToReport() {
+
+        if (wantedBug == null) {
+            return null;
+        }
+        // Some bugs are recorded as a wrong result of a step. But the design's state goes wrong at an earlier step,
+        // and a search never continues from a wrong state. So for such a bug, any failure counts.
+        boolean showsAsWrongResult = wantedBug.compare() == Compare.RESULTS;
+        return showsAsWrongResult ? null : wantedBug;
+    }
+
+    PairModelSource modelSource(ExplorationSettings settings, ClusterAndDesignName remote) {
+
+        DesignName designName = wantedBug == null
+                ? remote.design()
+                : new DesignName(/* bug= */ wantedBug.id(), /* name= */ "", /* classpath= */ List.of());
+        SeededBug bug = onlyBugToReport();
+        String bugId = bug == null ? null : bug.id();
+        return new PairModelSource(
+                settings.preset().name(),
+                /* design= */ specOnly ? null : designName,
+                // The preset adopts the design's rules for saving tags, even if the specification is searched alone.
+                /* profileDesign= */ designName,
+                settings.symmetry(),
+                settings.depth(),
+                settings.maxStates(),
+                bugId);
+    }
+
+    boolean usesSymmetry() {
+        if (!symmetry) {
+            return false;
+        }
+
+        // A design is safe if its only state is the saved tags of each swap slot, or if its author says so.
+        return specOnly || design.addsOnlyTagsPerSlot() || design.declaresSymmetry();
     }
 }

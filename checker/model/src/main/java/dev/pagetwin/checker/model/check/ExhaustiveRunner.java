@@ -4,7 +4,10 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -12,20 +15,29 @@ import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.report.CexOutput;
 import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.report.html.ExplorePage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Widening;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs an {@link ExhaustiveCheck}'s searches up to the first failure. Each gives one row of the report. */
 final class ExhaustiveRunner {
     private final ExhaustiveCheck check;
+    private final Design design;
     private final List<ExplorationSettings> searches;
     private final Explorer explorer;
 
@@ -51,13 +63,14 @@ final class ExhaustiveRunner {
             @Nullable ClusterAndDesignName remote,
             RunContext context) {
         this.check = check;
+        this.design = check.design();
         this.searches = searches;
         this.explorer = explorer;
         this.remote = remote;
         this.context = context;
-        this.requiresEveryOperation = check.wantedBug() == null && check.design() == Designs.reference();
+        this.requiresEveryOperation = check.wantedBug() == null && design == Designs.reference();
         Path tablePath = check.tablePath();
-        this.tableFile = tablePath == null ? null : new TableFile(tablePath, check.design(), requiresEveryOperation);
+        this.tableFile = tablePath == null ? null : new TableFile(tablePath, design, requiresEveryOperation);
     }
 
     Outcome run(String engine, boolean verbose, FailureWriter writer) {
@@ -66,15 +79,15 @@ final class ExhaustiveRunner {
         ExplorationResult lastRow = rows.getLast();
         boolean failed = lastRow.failingSteps() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size());
-        ExhaustiveSummary summary = new ExhaustiveSummary(check);
-        List<String> notes = summary.notes(searches, rows, failed);
+
+        List<String> notes = notes(rows, failed);
         List<String> tableNotes = finishTable(notSearched);
         notes.addAll(tableNotes);
 
         Counterexample cex = counterexample(lastRow);
         String cexFileName = cex == null ? null : Directories.name(CexOutput.fileIn(context.out(), cex));
         ExploreReport report = new ExploreReport(
-                summary.heading() + ", " + engine,
+                heading() + ", " + engine,
                 notes,
                 requiresEveryOperation,
                 rows,
@@ -84,7 +97,7 @@ final class ExhaustiveRunner {
                 untestedParts(rows));
         RunResult result = new RunResult(
                 testResults(report, cex, writer),
-                verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),
+                verbose ? report.verboseLines() : briefLines(report, tableNotes),
                 report.conclusion(),
                 report.json(),
                 verdictLine -> ExplorePage.of(report, FailureResults.linksToPage(cex), throughput)
@@ -96,7 +109,7 @@ final class ExhaustiveRunner {
         if (rows.getLast().failingSteps() != null) {
             return List.of();
         }
-        List<String> untested = check.design().scope().untestedParts();
+        List<String> untested = design.scope().untestedParts();
         if (untested.isEmpty() && rows.stream().anyMatch(ExplorationResult::hasLeftovers)) {
             // A worker or an earlier process has seen it.
             return List.of("a field is not as at boot once all pages are freed; pagetwin check names it");
@@ -136,7 +149,7 @@ final class ExhaustiveRunner {
         if (target == null) {
             return explorer.explore(settings, context.stop(), context.progress(), throughput);
         }
-        PairModelSource modelSource = new ExhaustivePlan(check).modelSource(settings, target);
+        PairModelSource modelSource = check.modelSource(settings, target);
         return explorer.explore(settings, modelSource, target.cluster(), context.progress(), throughput);
     }
 
@@ -159,13 +172,13 @@ final class ExhaustiveRunner {
     /** The counterexample of the last search, or null if that search has passed or was of the specification alone. */
     private @Nullable Counterexample counterexample(ExplorationResult last) {
         List<Op> failing = last.failingSteps();
-        Design design = last.settings().design();
-        if (failing == null || design == null) {
+        Design searched = last.settings().design();
+        if (failing == null || searched == null) {
             return null;
         }
         // The failing steps are already a shortest run. They are only simplified and described.
         return ExhaustiveTraceSimplifier.toCounterexample(
-                design,
+                searched,
                 last.compareForReplay(),
                 check.wantedBug(),
                 last.settings().preset(),
@@ -173,7 +186,7 @@ final class ExhaustiveRunner {
     }
 
     private List<TestResult> testResults(ExploreReport report, @Nullable Counterexample cex, FailureWriter writer) {
-        Design design = check.design();
+
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));
@@ -190,5 +203,106 @@ final class ExhaustiveRunner {
     private boolean isFailureInBaseline(TestResult test) {
         // The baseline has not been applied to these results yet, so every failure is still marked as new.
         return test.isNewFailure() && context.baseline().accepts(test.signature());
+    }
+
+    // ---- what has been tested
+
+    private String heading() {
+        String symmetry = ", symmetry " + (check.usesSymmetry() ? "on" : "off");
+        if (check.specOnly()) {
+            return "the specification alone" + symmetry;
+        }
+        SeededBug wanted = check.wantedBug();
+        String bug = wanted == null ? "" : " with bug " + wanted.id();
+        return "design " + design.name() + bug + symmetry;
+    }
+
+    private List<String> briefLines(ExploreReport report, List<String> tableNotes) {
+        List<ExplorationResult> rows = report.searches();
+        ScopeSummary scope = new ScopeSummary(describeTested(rows));
+        if (rows.stream().anyMatch(row -> row.failingSteps() != null)) {
+            List<String> lines = new ArrayList<>(scope.lines());
+            // A failure of the specification alone has no counterexample file, so its steps are printed here.
+            lines.addAll(report.traceOfSpecification());
+            return lines;
+        }
+        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.monitorsForReview()))
+                .add(Heading.NOTE, notesOnOtherChoices(rows))
+                .add(Heading.NOTE, tableNotes)
+                // This command runs a model, and never Linux's own code.
+                .add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED)
+                .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
+                .add(Heading.NOT_TESTED, design.scope().minorUntestedParts())
+                .add(
+                        Heading.NOT_TESTED,
+                        DesignCoverage.skippedRunsLine(DesignPresets.skipReasons(check.selectedPresets(), design)));
+        if (!report.coverage().operationsNeverRun().isEmpty()) {
+            scope.add(
+                    Heading.NOT_TESTED,
+                    "operations that never ran: "
+                            + Phrases.first(3, report.coverage().operationsNeverRun()));
+        }
+        // The output has a limit on its lines. Leave room for the verdict and one other line.
+        return scope.linesAboveVerdict(report.conclusion(), /* otherLines= */ 1, "--verbose");
+    }
+
+    private String describeTested(List<ExplorationResult> rows) {
+        List<Preset> searched =
+                rows.stream().map(row -> row.settings().preset()).toList();
+        SeededBug wanted = check.wantedBug();
+        String subject = wanted == null ? ScopeSummary.describeDesign(design) : "the seeded bug " + wanted.id();
+        boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failingSteps() == null);
+        int processes = largest(searched, Bounds::mms);
+        String tested = check.specOnly() ? "the specification alone" : subject + " against the specification";
+        String where = (complete ? "in every state of " : "in some states of ")
+                + Phrases.first(2, searched.stream().map(Preset::name).toList());
+        String sizes = (processes == 1 ? "1 process" : processes + " processes") + ", "
+                + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
+                + Phrases.count(largest(searched, Bounds::slots), "swap slot");
+        return tested + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
+    }
+
+    private static String describeSituationsReached(List<ExplorationResult> rows) {
+        Set<String> goals = new TreeSet<>();
+        for (ExplorationResult row : rows) {
+            Widening widening = row.settings().preset().widening();
+            if (widening != null && row.statesMeetingWideningGoal() > 0) {
+                goals.add(widening.goal());
+            }
+        }
+        return goals.isEmpty() ? "" : "; it reached " + String.join(", and ", goals);
+    }
+
+    private static int largest(List<Preset> searched, ToIntFunction<Bounds> size) {
+        return searched.stream().map(Preset::bounds).mapToInt(size).max().orElse(0);
+    }
+
+    private List<String> notes(List<ExplorationResult> rows, boolean failed) {
+        List<String> notes = new ArrayList<>(symmetryNotes());
+        notes.addAll(DesignPresets.notes(check.selectedPresets(), design));
+        notes.addAll(notesOnOtherChoices(rows));
+        notes.addAll(DesignCoverage.notes(design, failed));
+        return notes;
+    }
+
+    private static List<String> notesOnOtherChoices(List<ExplorationResult> rows) {
+        long differing =
+                rows.stream().mapToLong(ExplorationResult::stepsWithOtherChoice).sum();
+        return differing == 0
+                ? List.of()
+                : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));
+    }
+
+    private List<String> symmetryNotes() {
+        if (check.symmetry() && !check.usesSymmetry()) {
+            return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
+        }
+        List<String> withoutSymmetry = searches.stream()
+                .filter(settings -> check.usesSymmetry() && !settings.symmetry())
+                .map(settings -> settings.preset().name())
+                .toList();
+        return withoutSymmetry.isEmpty()
+                ? List.of()
+                : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, withoutSymmetry));
     }
 }

@@ -4,14 +4,20 @@ import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.ScheduleProgress;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.ReplaySummary;
+import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.report.html.CheckPage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Design;
@@ -21,8 +27,10 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -47,13 +55,13 @@ record RandomCheckReporter(
 
     RunResult result(Findings findings, IntSupplier linesOfCaller) {
         List<TestResult> tests = testsOfStages(findings);
-        RandomCheckSummary summary = new RandomCheckSummary(design, checksChosenDesign, selectedPresets);
+
         ScheduleProgress progress =
                 findings.schedule().progressAfter(findings.search().runs());
-        CheckReport report = buildReport(findings, summary, progress);
+        CheckReport report = buildReport(findings, progress);
         List<String> summaryLines = settings.verbose()
-                ? summary.verboseLines(report)
-                : summary.briefLines(report, progress.describeOmissions(), linesOfCaller);
+                ? verboseLines(report)
+                : briefLines(report, progress.describeOmissions(), linesOfCaller);
         tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
 
         CheckReport.Failure failure = report.failure();
@@ -86,7 +94,7 @@ record RandomCheckReporter(
         return tests;
     }
 
-    private CheckReport buildReport(Findings findings, RandomCheckSummary summary, ScheduleProgress progress) {
+    private CheckReport buildReport(Findings findings, ScheduleProgress progress) {
         RandomSearch search = findings.search();
         ShrunkFailure failure = findings.failure();
         ReplaySummary fileCounts = findings.replayer().summary();
@@ -100,7 +108,7 @@ record RandomCheckReporter(
                 progress.describeExhaustiveRuns(),
                 findings.suiteSummary(),
                 findings.core(),
-                summary.notes(findings.budgeted().extraSteps(), search.coverage(), /* failed= */ failure != null),
+                notes(findings.budgeted().extraSteps(), search.coverage(), /* failed= */ failure != null),
                 search.rows(),
                 search.coverage(),
                 failure == null ? null : failure.forReport(),
@@ -129,5 +137,59 @@ record RandomCheckReporter(
                 files.caughtByBugId(),
                 /* ranOnChosenDesign= */ true,
                 skips);
+    }
+
+    // ---- what has and has not been tested
+
+    private static List<String> verboseLines(CheckReport report) {
+        List<String> lines = new ArrayList<>(CheckText.details(report));
+        lines.addAll(CheckText.scope(report).lines());
+        return lines;
+    }
+
+    private List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
+        ScopeSummary scope = CheckText.scope(report);
+        if (report.hasFailed()) {
+            return scope.lines();
+        }
+        Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
+        // Add the reasons why files were skipped. The self-test's summary already says that no kernel was tested.
+        report.replayed().skippedByReason().keySet().stream()
+                .filter(reason -> checksChosenDesign || !reason.endsWith("pagetwin linux replay"))
+                .forEach(skipReasons::add);
+        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
+                .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
+                .add(Heading.NOT_TESTED, design.scope().minorUntestedParts())
+                .add(Heading.NOT_TESTED, leftOut)
+                .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(skipReasons))
+                .add(Heading.COVERAGE, design.probe().coverageNotes());
+        // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
+        int otherLines = 1 + linesOfCaller.getAsInt();
+        return scope.linesAboveVerdict(report.conclusion(), otherLines, "--verbose");
+    }
+
+    private List<String> notes(long extraSteps, Coverage coverage, boolean failed) {
+        List<String> notes = new ArrayList<>();
+        if (extraSteps > 0) {
+            notes.add(String.format(
+                    Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
+        }
+        notes.addAll(DesignPresets.notes(selectedPresets, design));
+        notes.addAll(coverage.reviewNotes());
+        if (!failed) {
+            notes.addAll(notesOnOtherChoices(coverage));
+        }
+        notes.addAll(DesignCoverage.notes(design, failed));
+        if (!failed) {
+            notes.addAll(design.probe().coverageNotes());
+        }
+        return notes;
+    }
+
+    private static List<String> notesOnOtherChoices(Coverage coverage) {
+        List<String> differing = coverage.operationsUnlikeReference();
+        return differing.isEmpty()
+                ? List.of()
+                : List.of(DesignCoverage.noteOnOtherChoices(Phrases.first(3, differing)));
     }
 }

@@ -9,9 +9,7 @@ import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Shrinks a counterexample for the command {@code shrink}. If the steps change, call {@link #withRecomputedHarm},
@@ -49,12 +47,11 @@ public final class CexFileShrinker {
             return changed.withImpact(impact);
         }
         // The old steps no longer lead to any harm, so search for new steps.
-        Preset withAllOperations = new Preset(
-                changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+
         return HarmSearch.withHarm(
                 changed,
                 design,
-                withAllOperations,
+                CounterexampleDrafts.presetWithAllOperations(changed),
                 Limit.ofSteps(CounterexampleDrafts.USUAL_STEPS_FOR_HARM).withStopSignal(stop));
     }
 }

@@ -24,6 +24,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns a failing run into a {@link Counterexample}. A draft is one in which some fields are still to be filled. */
@@ -76,6 +77,10 @@ public final class CounterexampleDrafts {
             return withoutSuffixes;
         }
         return CexTextRules.toKebabCase(preset.name(), MAX_PRESET_NAME);
+    }
+
+    static Preset presetWithAllOperations(Counterexample cex) {
+        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, Set.of());
     }
 
     static Counterexample withHarmAndDescription(

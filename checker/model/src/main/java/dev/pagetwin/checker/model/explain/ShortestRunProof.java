@@ -76,9 +76,7 @@ public final class ShortestRunProof {
                 return named;
             }
         }
-        Set<String> disabledOperations = Set.of();
-        return new Preset(
-                cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, disabledOperations);
+        return CounterexampleDrafts.presetWithAllOperations(cex);
     }
 
     /** The search that gave {@code answer} must not have stopped at a resource limit. */

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -21,8 +22,12 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -38,15 +43,19 @@ final class DeclaredSymmetryCheck {
 
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
+    private static final int STEPS_PER_RUN = 40;
+
     private final ExplorationSettings settings;
 
     private final Bounds bounds;
     private final Design design;
+    private final ActionTable actionTable;
 
     /** The seed is fixed, so that the test gives the same result each time. */
     private final Random random = new Random(1);
 
-    private DeclaredSymmetryCheck(ExplorationSettings settings, Design design) {
+    private DeclaredSymmetryCheck(ExplorationSettings settings, Design design, ActionTable actionTable) {
+        this.actionTable = actionTable;
         this.settings = settings;
         this.bounds = settings.preset().bounds();
         this.design = design;
@@ -58,11 +67,10 @@ final class DeclaredSymmetryCheck {
      * @throws BadInput if a step of a renumbered run gives another result
      */
     static BitSet testAndFindStoredIds(ExplorationSettings settings, Design design, ActionTable actionTable) {
-        DeclaredSymmetryCheck test = new DeclaredSymmetryCheck(settings, design);
-        SymmetryTestSteps steps = new SymmetryTestSteps(test.bounds, actionTable, test.random);
+        DeclaredSymmetryCheck test = new DeclaredSymmetryCheck(settings, design, actionTable);
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
-            List<Op> ops = steps.drawSequence();
+            List<Op> ops = test.drawSequence();
             List<RecordedStep> original = test.runAndRecord(/* prefix= */ List.of(), ops);
             for (int kind : ID_KINDS) {
                 if (test.renumberingChangesDesignData(kind, ops, original)) {
@@ -170,5 +178,55 @@ final class DeclaredSymmetryCheck {
             values.add(value);
         }
         return Ops.kindOf(op).make(values);
+    }
+
+    /**
+     * Even a short run should get pages through swap, so each draw prefers a kind of operation that was seldom taken,
+     * and never picks a step that changes nothing.
+     */
+    private List<Op> drawSequence() {
+        List<Op> ops = new ArrayList<>();
+        Machine m = Machine.boot(bounds);
+        for (int step = 0; step < STEPS_PER_RUN; step++) {
+            Op op = drawStep(allowedByKind(m), m, ops);
+            if (op == null) {
+                break;
+            }
+            ops.add(op);
+            m = op.step(m).machine();
+        }
+        return ops;
+    }
+
+    private List<List<Op>> allowedByKind(Machine m) {
+        Map<Integer, List<Op>> byKind = new TreeMap<>();
+        for (int action = 0; action < actionTable.size(); action++) {
+            Op op = actionTable.op(action);
+            if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
+                byKind.computeIfAbsent(actionTable.kind(action), _ -> new ArrayList<>())
+                        .add(op);
+            }
+        }
+        return new ArrayList<>(byKind.values());
+    }
+
+    private @Nullable Op drawStep(List<List<Op>> opsByKind, Machine m, List<Op> earlier) {
+        // The sort is stable, so kinds that were taken equally often stay in their shuffled order.
+        Collections.shuffle(opsByKind, random);
+        opsByKind.sort(Comparator.comparingLong(opsOfKind -> countOfSameKind(opsOfKind.get(0), earlier)));
+        for (List<Op> opsOfKind : opsByKind) {
+            Collections.shuffle(opsOfKind, random);
+            for (Op op : opsOfKind) {
+                boolean changesState = !op.step(m).machine().equals(m);
+                if (changesState) {
+                    return op;
+                }
+            }
+        }
+        return null;
+    }
+
+    private static long countOfSameKind(Op op, List<Op> ops) {
+        return ops.stream().filter(op.getClass()::isInstance).count();
     }
 }

@@ -32,7 +32,7 @@ final class RiskFinder {
             // Only an invariant whose violation is a risk has a risk().
             Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, actual, accounting);
             if (place != null) {
-                return HarmTemplates.fill(invariant.name(), invariant.risk(), place);
+                return Harms.fill(invariant.name(), invariant.risk(), place);
             }
         }
         Harm risk = findWrongMapping(before, expected, actual);

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.report.ExploreReport.ExploreCoverage;
 import dev.pagetwin.spec.invariant.Liveness;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.report.MonitorFindings.FoundAndExpected;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Attribute;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Change;
 import dev.pagetwin.checker.model.report.TimelineKind.Key;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.report.RecordedRun.ImplOnlyState;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Accounting;

@@ -21,7 +21,7 @@ class HarmTemplatesTest {
     void namesTheSubjectWithAndWithoutItsId() {
         Rationale rationale = ContpteRule.ALIGNED.rationale();
 
-        assertThat(HarmTemplates.fill("Rule", rationale, AT_V1).words())
+        assertThat(Harms.fill("Rule", rationale, AT_V1).words())
                 .isEqualTo("an access to the contpte block at v1 may reach the wrong page");
         assertThat(rationale.generalHarm()).isEqualTo("an access to the contpte block may reach the wrong page");
     }
@@ -30,7 +30,7 @@ class HarmTemplatesTest {
     void addsTheConsequence() {
         Rationale rationale = MmuRule.NO_LOST_DIRTY_BIT.rationale();
 
-        assertThat(HarmTemplates.fill("Rule", rationale, AT_V1))
+        assertThat(Harms.fill("Rule", rationale, AT_V1))
                 .isEqualTo(Harm.Event.of("Rule", "a write to v1 leaves no dirty bit")
                         .withConsequence("reclaim may discard it"));
         assertThat(rationale.generalHarm())

@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.reviews.report;
 
 import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.Policy;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 public record PoliciesReport(PolicyComparison comparison) {
     /** An expected failure does not count. */
@@ -89,7 +92,7 @@ public record PoliciesReport(PolicyComparison comparison) {
                     + "page. signals: programs killed by a fault. for pins, for device: pages migrated for a long-term "
                     + "pin, and out of the device's way. refused: the device's requests that failed, of all.";
 
-    String modelDescription() {
+    private String modelDescription() {
         WorkloadSize size = comparison.size();
         return String.format(
                 Locale.ROOT,
@@ -134,6 +137,108 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     public Record json() {
-        return PoliciesJson.document(this);
+
+        return new Document(
+                /* command= */ "review",
+                /* review= */ BlockReservation.NAME,
+                verdict().name().toLowerCase(Locale.ROOT),
+                comparison.seed(),
+                SizeJson.of(comparison.size()),
+                modelDescription(),
+                comparison.steps(),
+                comparison.rows().stream().map(RowJson::of).toList());
+    }
+
+    private static double rounded(double share) {
+        return Math.round(share * 10_000) / 10_000.0;
+    }
+
+    /** @param steps the steps that the specification has judged in all runs; 0 on a large machine */
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            long seed,
+            SizeJson size,
+            String model,
+            long steps,
+            List<RowJson> rows) {}
+
+    private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
+        static SizeJson of(WorkloadSize size) {
+            return new SizeJson(
+                    size.dataPages(),
+                    size.tagPages(),
+                    size.ratio(),
+                    size.pagesPerBlock(),
+                    WorkloadSize.PROGRAMS,
+                    size.ticks());
+        }
+    }
+
+    /**
+     * @param divergence why the run has failed; null if it has passed
+     * @param metrics the measurements; null if the run has failed
+     */
+    private record RowJson(
+            String workload,
+            String policy,
+            String how,
+            long steps,
+            String answer,
+            @Nullable String divergence,
+            @Json.Inline @Nullable MetricsJson metrics) {
+        static RowJson of(PolicyMeasurement row) {
+            return new RowJson(
+                    row.workload().text(),
+                    row.policy().text(),
+                    row.policy().description(),
+                    row.steps(),
+                    ReviewVerdicts.ofSimulation(row).name(),
+                    row.outcome() instanceof Failure failure ? failure.reason() : null,
+                    row.outcome() instanceof Figures figures ? MetricsJson.of(figures) : null);
+        }
+    }
+
+    /**
+     * The table divides {@code moved} by {@code tagged}. {@code askedTagged} and {@code askedData} count pages
+     * allocated in VMAs of each kind.
+     */
+    private record MetricsJson(
+            double idle,
+            double kept,
+            double data,
+            long moved,
+            long tagged,
+            long askedTagged,
+            long askedData,
+            long swappedOut,
+            long swappedIn,
+            long looked,
+            long waits,
+            long signals,
+            long movedForPins,
+            long askedDevice,
+            long refusedDevice,
+            long movedForDevice) {
+        static MetricsJson of(Figures figures) {
+            return new MetricsJson(
+                    rounded(figures.idle()),
+                    rounded(figures.withheld()),
+                    rounded(figures.data()),
+                    figures.count(VmEvent.MIGRATION_FOR_TAGS),
+                    figures.taggedPages(),
+                    figures.count(VmEvent.TAGGED_ALLOCATION),
+                    figures.count(VmEvent.UNTAGGED_ALLOCATION),
+                    figures.count(VmEvent.SWAP_OUT),
+                    figures.count(VmEvent.SWAP_IN),
+                    figures.mostLooked(),
+                    figures.count(VmEvent.STORAGE_FAULT),
+                    figures.signals(),
+                    figures.count(VmEvent.MIGRATION_FOR_PIN),
+                    figures.deviceRequests(),
+                    figures.deviceFailures(),
+                    figures.count(VmEvent.MIGRATION_FOR_DEVICE));
+        }
     }
 }

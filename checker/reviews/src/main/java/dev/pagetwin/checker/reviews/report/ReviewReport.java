@@ -1,13 +1,18 @@
 package dev.pagetwin.checker.reviews.report;
 
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.report.CexJson;
+import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
 import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results of a {@link Review}: an answer to each question for the series and for each proposal, and one for each
@@ -60,6 +65,56 @@ public record ReviewReport(
     }
 
     public Record json() {
-        return ReviewJson.document(this);
+        return new Document(
+                /* command= */ "review",
+                review.name(),
+                verdict().name().toLowerCase(Locale.ROOT),
+                interrupted,
+                review.concerns().stream().map(this::questionJson).toList(),
+                flatten(proposals),
+                flatten(alternatives));
+    }
+
+    private QuestionJson questionJson(Concern concern) {
+        // The answers are in the order of the questions.
+        Answer answer = series.get(review.concerns().indexOf(concern));
+        return new QuestionJson(AnswerJson.of(answer), concern.question(), concern.property());
+    }
+
+    private static List<AnswerJson> flatten(List<List<Answer>> answersByDesign) {
+        return answersByDesign.stream()
+                .flatMap(List::stream)
+                .map(AnswerJson::of)
+                .toList();
+    }
+
+    /** {@code others} has the answers for the alternatives. */
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            boolean interrupted,
+            List<QuestionJson> questions,
+            List<AnswerJson> proposals,
+            List<AnswerJson> others) {}
+
+    private record QuestionJson(@Json.Inline AnswerJson answer, String question, String property) {}
+
+    /** {@code looked} counts the states visited, or the steps that were replayed or taken at random. */
+    record AnswerJson(
+            String design,
+            String preset,
+            long looked,
+            String answer,
+            @Nullable CexJson counterexample) {
+        static AnswerJson of(Answer answer) {
+            Counterexample cex = answer.counterexample();
+            return new AnswerJson(
+                    answer.design().name(),
+                    answer.preset().name(),
+                    answer.explored(),
+                    ReviewVerdicts.ofAnswer(answer).name(),
+                    cex == null ? null : CexJson.of(cex));
+        }
     }
 }

@@ -32,7 +32,7 @@ public final class Minimiser {
         InsertionPass insertion = new InsertionPass(bounds, simplicity);
         List<ShrinkPass> cheap = List.of(
                 RemovalPasses::removeChunks,
-                RacePass::simplifyRaces,
+                ArgumentPasses::simplifyRaces,
                 RenumberingPasses::renumberByFirstUse,
                 RenumberingPasses::mergeOrExchangeIds,
                 arguments::changeSingleArguments,
@@ -45,7 +45,7 @@ public final class Minimiser {
                 ReorderingPasses::moveSingleSteps,
                 RenumberingPasses::mergeOrExchangeIdsInRanges,
                 insertion::run,
-                new CombinedEditsPass(arguments)::run);
+                arguments::combineEdits);
         RareCalls rareCalls = new RareCalls(bounds, simplicity);
         boolean madeProgress = true;
         while (madeProgress && !best.isOutOfBudget()) {
@@ -84,5 +84,12 @@ public final class Minimiser {
 
     private static boolean runUntilProgress(List<ShrinkPass> passes, BestRun best) {
         return passes.stream().anyMatch(pass -> !best.isOutOfBudget() && pass.run(best));
+    }
+
+    /** A way to edit a failing run. Its candidates depend only on the best run so far. */
+    @FunctionalInterface
+    private interface ShrinkPass {
+        /** Returns whether any candidate was accepted. */
+        boolean run(BestRun best);
     }
 }

@@ -4,6 +4,9 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -13,12 +16,16 @@ import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
+import org.eclipse.collections.api.bag.Bag;
+import org.eclipse.collections.api.factory.Bags;
 
 /** Ways to group a run's steps, so that many can be dropped at once. Each returns the group of each step. */
 final class StepGroupings {
@@ -123,5 +130,56 @@ final class StepGroupings {
         List<OpKind> kinds =
                 run.ops().stream().map(op -> Ops.kindOf(op)).distinct().toList();
         return run.ops().stream().mapToInt(op -> kinds.indexOf(Ops.kindOf(op))).toArray();
+    }
+
+    /**
+     * Groups by the tags that the addresses get, since a long run often tags many addresses alike. The groups, from 0:
+     * the untagged addresses, each shared pattern with the commonest first, and the rest.
+     */
+    static int[] byTags(SizedRun run) {
+        int[] addressOfStep = byAddress(run);
+        List<TagPattern> patternOfAddress = tagPatterns(run, addressOfStep);
+        List<TagPattern> sharedPatterns = sharedPatternsInGroupOrder(patternOfAddress);
+        int groupOfUniquePatterns = sharedPatterns.size();
+        int[] groupOfStep = new int[addressOfStep.length];
+        for (int i = 0; i < groupOfStep.length; i++) {
+            int position = sharedPatterns.indexOf(patternOfAddress.get(addressOfStep[i]));
+            groupOfStep[i] = position < 0 ? groupOfUniquePatterns : position;
+        }
+        return groupOfStep;
+    }
+
+    private static List<TagPattern> tagPatterns(SizedRun run, int[] addressOfStep) {
+        int addresses = countGroups(addressOfStep);
+        List<TagPattern> patterns = new ArrayList<>();
+        for (int address = 0; address < addresses; address++) {
+            patterns.add(new TagPattern(new ArrayList<>()));
+        }
+        for (int i = 0; i < addressOfStep.length; i++) {
+            Op op = Raced.withoutRace(run.ops().get(i));
+            if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
+                Op atAddressZero = StepEdits.mapArguments(op, (_, old) -> old instanceof Va ? Va.of(0) : old);
+                patterns.get(addressOfStep[i]).stores().add(atAddressZero);
+            }
+        }
+        return patterns;
+    }
+
+    private static List<TagPattern> sharedPatternsInGroupOrder(List<TagPattern> patternOfAddress) {
+        Bag<TagPattern> counts = Bags.mutable.withAll(patternOfAddress);
+        Comparator<TagPattern> emptyThenCommonest = Comparator.comparingInt(
+                pattern -> pattern.isEmpty() ? Integer.MIN_VALUE : -counts.occurrencesOf(pattern));
+        return patternOfAddress.stream()
+                .distinct()
+                .filter(pattern -> pattern.isEmpty() || counts.occurrencesOf(pattern) > 1)
+                .sorted(emptyThenCommonest)
+                .toList();
+    }
+
+    /** The tag stores at one address, with the address replaced by 0, so that equal tags give equal patterns. */
+    private record TagPattern(List<Op> stores) {
+        boolean isEmpty() {
+            return stores.isEmpty();
+        }
     }
 }

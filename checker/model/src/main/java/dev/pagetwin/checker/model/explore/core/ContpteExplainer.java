@@ -69,7 +69,7 @@ public final class ContpteExplainer {
                 }
             }
             // The kernel may have cleared or prepared PTE values that it never wrote. The core must drop them too.
-            ContpteHeldValues.releaseAll(core, takenSteps);
+            releaseAll();
             boolean isComplete = pendingWrites.isEmpty() && core.unflushed().isEmpty();
             return isComplete && takeStoresAndCompare(translator.ptes());
         } catch (StepDisabled forbidden) {
@@ -152,7 +152,7 @@ public final class ContpteExplainer {
         for (Write write : writes) {
             Pte wanted = write.now();
             if (wanted != null) {
-                ContpteHeldValues.hold(core, write.address(), wanted, takenSteps);
+                hold(write.address(), wanted);
             }
         }
     }
@@ -188,5 +188,44 @@ public final class ContpteExplainer {
     private void take(String name, Consumer<Address> step, Address address) {
         step.accept(address);
         takenSteps.accept(name);
+    }
+
+    // ---- steps that leave no trace in the page tables. The core holds a value where the kernel keeps a cleared or new
+    // PTE in a local variable
+
+    /** Reuses a held value of the same page with its dirty bit, so that the PTEs differ if the kernel has lost it. */
+    private void hold(Address address, Pte wanted) {
+        Pte cleared = core.held().get(address);
+        if (cleared == null) {
+            moveOrBuild(address, wanted);
+        } else if (!cleared.page().equals(wanted.page())) {
+            take("release", core::release, address);
+            moveOrBuild(address, wanted);
+        }
+        // A reused or moved value may still have its old permissions.
+        Pte held = core.held().get(address);
+        if (held != null && held.prot() != wanted.prot()) {
+            core.modify(address, wanted.prot());
+            takenSteps.accept("modify");
+        }
+    }
+
+    /** Moves a held value of the same page to this address, as mremap does, or else builds a new one. */
+    private void moveOrBuild(Address address, Pte wanted) {
+        for (Map.Entry<Address, Pte> held : core.held().entrySet()) {
+            if (held.getValue().page().equals(wanted.page())) {
+                core.mremap(held.getKey(), address);
+                takenSteps.accept("mremap");
+                return;
+            }
+        }
+        core.build(address, wanted.page(), wanted.prot());
+        takenSteps.accept("build");
+    }
+
+    private void releaseAll() {
+        for (Address address : List.copyOf(core.held().keySet())) {
+            take("release", core::release, address);
+        }
     }
 }

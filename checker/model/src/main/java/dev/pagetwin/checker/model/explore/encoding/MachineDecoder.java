@@ -7,6 +7,7 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
@@ -120,7 +121,7 @@ public final class MachineDecoder {
                 pmdMappings = pmdMappings.with(va, new Leaf(/* order= */ in.readNibble()));
             }
         }
-        Call callInProgress = in.readFlag() ? CallDecoder.read(in) : null;
+        Call callInProgress = in.readFlag() ? readCall() : null;
         return new Mm(vmas, ptes, expectedContents, callInProgress, pins, pmdMappings);
     }
 
@@ -208,5 +209,105 @@ public final class MachineDecoder {
             file = file.withGhost(offset, readContent());
         }
         return file;
+    }
+
+    private Call readCall() {
+        return switch (in.readNibble()) {
+            case TypeCodes.CALL_SWAPPING_IN ->
+                new Call.SwappingIn(
+                        in.readVa(), in.readSlot(), /* page= */ in.readOptionalPfn(), /* bypass= */ in.readFlag());
+            case TypeCodes.CALL_RESERVING ->
+                new Call.Reserving(
+                        in.readVa(),
+                        /* page= */ in.readPfn(),
+                        /* next= */ in.readPfn(),
+                        /* tries= */ in.readNibble(),
+                        /* allocating= */ in.readFlag());
+            case TypeCodes.CALL_PROTECTING ->
+                new Call.Protecting(
+                        /* next= */ in.readVa(),
+                        /* last= */ in.readVa(),
+                        /* clearing= */ in.readFlag(),
+                        /* sawUntagged= */ in.readFlag());
+            case TypeCodes.CALL_MOVING ->
+                new Call.Moving(
+                        /* from= */ in.readVa(),
+                        /* len= */ in.readNumber(),
+                        /* to= */ in.readVa(),
+                        /* size= */ in.readNumber(),
+                        /* next= */ in.readOptionalVa(),
+                        /* back= */ in.readFlag());
+            case TypeCodes.CALL_FORKING ->
+                new Call.Forking(/* child= */ MmId.of(in.readNumber()), /* next= */ in.readVa());
+            case TypeCodes.CALL_ZAPPING ->
+                new Call.Zapping(
+                        /* first= */ in.readVa(), /* last= */ in.readVa(), ZapReason.values()[in.readNibble()]);
+            case TypeCodes.CALL_COLLAPSING ->
+                new Call.Collapsing(
+                        in.readVa(), /* order= */ in.readNibble(), in.readPfn(), /* copied= */ in.readFlag());
+            case TypeCodes.CALL_COPYING ->
+                new Call.Copying(
+                        in.readVa(), /* from= */ in.readPfn(), /* to= */ in.readPfn(), /* unshare= */ in.readFlag());
+            case TypeCodes.CALL_POKING -> new Call.Poking(in.readPfn());
+            case TypeCodes.CALL_INSTALLING -> new Call.Installing(in.readVa(), in.readSlot(), in.readPfn());
+            default -> throw new IllegalStateException("unknown type of call");
+        };
+    }
+
+    /** Reads the single fields of an encoded state, in the order in which {@link FieldWriter} has appended them. */
+    private static final class FieldReader {
+        private final int idBits;
+
+        private final Bits in = new Bits();
+
+        FieldReader(Bounds bounds) {
+            this.idBits = FieldWriter.idBits(bounds);
+        }
+
+        void load(long[] words, int from, int length) {
+            in.load(words, from, length);
+        }
+
+        int wordsRead() {
+            return in.wordsRead();
+        }
+
+        Prot readProt() {
+            return Prot.values()[readNibble()];
+        }
+
+        Pfn readPfn() {
+            return Pfn.of(readNumber());
+        }
+
+        @Nullable
+        Pfn readOptionalPfn() {
+            return readFlag() ? readPfn() : null;
+        }
+
+        @Nullable
+        Va readOptionalVa() {
+            return readFlag() ? readVa() : null;
+        }
+
+        SlotId readSlot() {
+            return SlotId.of(readNumber());
+        }
+
+        Va readVa() {
+            return Va.of(readNumber());
+        }
+
+        int readNumber() {
+            return in.read(idBits);
+        }
+
+        int readNibble() {
+            return in.read(FieldWriter.NIBBLE_BITS);
+        }
+
+        boolean readFlag() {
+            return in.read(1) == 1;
+        }
     }
 }

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
-import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.util.BitSet;
 
 /**

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
-
 /**
  * A direct-mapped cache of the keys that one worker has already sent. Forgetting a key is harmless, because the
  * receiver drops duplicates too. It belongs to one search and one {@link Slice}. Not thread-safe.

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
-import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -133,13 +131,13 @@ public final class Slice implements Serializable {
     }
 
     public static int ownerOfPosition(long position, int totalSlices, int totalPartitions) {
-        return PartitionOwners.ownerOfPartition(StatePosition.partitionOf(position), totalSlices, totalPartitions);
+        return ownerOfPartition(StatePosition.partitionOf(position), totalSlices, totalPartitions);
     }
 
     public static ParentLookup.ParentLink findParentLink(
             byte[][] links, long position, int totalSlices, int totalPartitions) {
         int owner = ownerOfPosition(position, totalSlices, totalPartitions);
-        int firstPartitionOfOwner = PartitionOwners.firstPartitionOf(owner, totalSlices, totalPartitions);
+        int firstPartitionOfOwner = firstPartitionOf(owner, totalSlices, totalPartitions);
         byte[] linksOfPartition = links[StatePosition.partitionOf(position) - firstPartitionOfOwner];
         return ParentLinks.linkAt(linksOfPartition, StatePosition.indexOf(position));
     }
@@ -149,8 +147,17 @@ public final class Slice implements Serializable {
         return Summary.encode(this);
     }
 
+    /** Spreads partitions evenly over slices: 3 slices of 64 partitions start at 0, 21 and 42. */
+    static int firstPartitionOf(int slice, int slices, int partitions) {
+        return (int) ((long) slice * partitions / slices);
+    }
+
+    static int ownerOfPartition(int partition, int slices, int partitions) {
+        return (int) (((long) partition * slices + slices - 1) / partitions);
+    }
+
     /**
-     * The frontier's size, the memory in use, {@link Slice#newStatesByAction} and {@link Slice#report}, in this order.
+     * The frontier's size, the memory in use, {@link #newStatesByAction} and {@link #report}, in this order.
      */
     record Summary(long[] words, int actionCount) {
         private static final int FRONTIER_SIZE = 0;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,7 +52,7 @@ public final class SliceWorker {
     }
 
     private int firstPartitionOf(int sliceNumber) {
-        return PartitionOwners.firstPartitionOf(sliceNumber, sliceCount, partitionCount);
+        return Slice.firstPartitionOf(sliceNumber, sliceCount, partitionCount);
     }
 
     public List<ShuffleMessage> initialMessages() {

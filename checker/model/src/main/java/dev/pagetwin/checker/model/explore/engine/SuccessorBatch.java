@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 import java.util.Arrays;
 
 /**

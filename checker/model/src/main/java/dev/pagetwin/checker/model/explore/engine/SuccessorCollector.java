@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
-import dev.pagetwin.checker.model.explore.engine.keys.RecentKeys;
 import java.util.Arrays;
 
 /** Collects the successors that one thread finds in a chunk, and drops most duplicates among them. */
@@ -102,6 +100,50 @@ final class SuccessorCollector {
         origins = Arrays.copyOf(origins, capacity);
         if (hasPayloads) {
             payloadOffsets = Arrays.copyOf(payloadOffsets, capacity);
+        }
+    }
+
+    /**
+     * A small direct-mapped cache with which a thread drops most duplicate successors before it copies them. Zero marks
+     * an empty slot, so a zero key is never found.
+     */
+    private static final class RecentKeys {
+        /** Must be a power of two. */
+        private static final int SLOTS = 1 << 13;
+
+        private final long[] slots;
+
+        RecentKeys(int keyWords) {
+            this.slots = new long[SLOTS * keyWords];
+        }
+
+        void clear() {
+            Arrays.fill(slots, 0);
+        }
+
+        /** Returns false if the cache held the key already. */
+        boolean add(long hash, long key) {
+            int slot = slotOf(hash);
+            if (slots[slot] == key && key != 0) {
+                return false;
+            }
+            slots[slot] = key;
+            return true;
+        }
+
+        boolean add(long hash, long hi, long lo) {
+            int offset = 2 * slotOf(hash);
+            boolean isZeroKey = (hi | lo) == 0;
+            if (slots[offset] == hi && slots[offset + 1] == lo && !isZeroKey) {
+                return false;
+            }
+            slots[offset] = hi;
+            slots[offset + 1] = lo;
+            return true;
+        }
+
+        private static int slotOf(long hash) {
+            return (int) hash & (SLOTS - 1);
         }
     }
 }

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
-
 /**
  * Writes and reads a message of successors: the count n, n keys, n origins, and n payloads if there are any. Payloads
  * that vary in length are each preceded by it. It is sorted by partition, so it can be read one at a time.

@@ -11,19 +11,19 @@ import java.util.function.Consumer;
  */
 public enum SuitePart {
     /** Has enough runs to reach each large machine once. */
-    CORE_MM(RandomSuiteParts::coreMm),
-    TAG_STORES(RandomSuiteParts::tagStores),
-    CONTPTE(RandomSuiteParts::contpte),
-    TAG_STORAGE(RandomSuiteParts::tagStorage),
-    LARGE_FOLIOS(ScriptedSuiteParts::largeFolios),
+    CORE_MM(SuitePartRuns::coreMm),
+    TAG_STORES(SuitePartRuns::tagStores),
+    CONTPTE(SuitePartRuns::contpte),
+    TAG_STORAGE(SuitePartRuns::tagStorage),
+    LARGE_FOLIOS(SuitePartRuns::largeFolios),
     /** The code through which the implementation calls <em>hooks</em>, which are the methods of a user's design. */
-    HOOK_ADAPTERS(RandomSuiteParts::hookAdapters),
-    HOOK_CALLS(RandomSuiteParts::hookCalls),
-    BULK_CALLS(ScriptedSuiteParts::bulkCalls),
-    FAST_LOOPS(ScriptedSuiteParts::fastLoops),
-    SNAPSHOTS(RandomSuiteParts::snapshots),
+    HOOK_ADAPTERS(SuitePartRuns::hookAdapters),
+    HOOK_CALLS(SuitePartRuns::hookCalls),
+    BULK_CALLS(SuitePartRuns::bulkCalls),
+    FAST_LOOPS(SuitePartRuns::fastLoops),
+    SNAPSHOTS(SuitePartRuns::snapshots),
     /** Machines so large that data structures change their form, such as from an array to a hash table. */
-    SIZE_THRESHOLDS(ScriptedSuiteParts::sizeThresholds);
+    SIZE_THRESHOLDS(SuitePartRuns::sizeThresholds);
 
     /** The seed for mutation testing. {@code check} has another by default, and so tests other runs. */
     public static final long SEED = 1;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.explore.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.explore.core.SwapExplainer.CallRanges;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;

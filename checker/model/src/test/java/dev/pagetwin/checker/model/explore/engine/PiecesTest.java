@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.explore.engine.SearchCoordinator.RemainingStatesForecast;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;

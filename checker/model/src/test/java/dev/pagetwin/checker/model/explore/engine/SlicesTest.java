@@ -7,10 +7,6 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.PairModel;
-import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
-import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
-import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
-import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -214,10 +210,10 @@ class SlicesTest {
     void everyPartitionIsInOneSlice() {
         for (int slices = 1; slices <= PARTITIONS; slices++) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                int slice = PartitionOwners.ownerOfPartition(partition, slices, PARTITIONS);
+                int slice = Slice.ownerOfPartition(partition, slices, PARTITIONS);
                 assertThat(partition)
-                        .isGreaterThanOrEqualTo(PartitionOwners.firstPartitionOf(slice, slices, PARTITIONS))
-                        .isLessThan(PartitionOwners.firstPartitionOf(slice + 1, slices, PARTITIONS));
+                        .isGreaterThanOrEqualTo(Slice.firstPartitionOf(slice, slices, PARTITIONS))
+                        .isLessThan(Slice.firstPartitionOf(slice + 1, slices, PARTITIONS));
             }
         }
         assertThatThrownBy(() -> new SliceWorker(new Dials(2, 2, Dials.Form.FIXED), PARTITIONS, PARTITIONS + 1))

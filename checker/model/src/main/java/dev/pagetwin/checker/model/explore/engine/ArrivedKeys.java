@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.explore.engine.keys;
+package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.BitSet;
 
@@ -7,7 +7,7 @@ import java.util.BitSet;
  * table whose slots are almost in the order of {@link SortedRuns}. So looking up a whole run, or turning the table into
  * one, is one sequential pass over memory.
  */
-public final class ArrivedKeys {
+final class ArrivedKeys {
     private static final int FREE = 0;
 
     private static final int MIN_CAPACITY = 64;
@@ -30,18 +30,18 @@ public final class ArrivedKeys {
 
     private int size;
 
-    public ArrivedKeys(int keyWords, int expected) {
+    ArrivedKeys(int keyWords, int expected) {
         this.keyWords = keyWords;
         this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
         this.slots = new long[capacity * keyWords];
         this.arrivalNumbersPlusOne = new int[capacity];
     }
 
-    public int size() {
+    int size() {
         return size;
     }
 
-    public boolean add(long[] keys, int offset, long hash) {
+    boolean add(long[] keys, int offset, long hash) {
         int slot = findSlot(keys, offset, hash);
         if (isOccupiedFast(slot)) {
             return false;
@@ -126,7 +126,7 @@ public final class ArrivedKeys {
         }
     }
 
-    public BitSet arrivalsFoundIn(long[][] runs) {
+    BitSet arrivalsFoundIn(long[][] runs) {
         BitSet found = new BitSet(size);
         if (size == 0) {
             return found;
@@ -142,7 +142,7 @@ public final class ArrivedKeys {
         return found;
     }
 
-    public long[] sortedRunWithout(BitSet excluded) {
+    long[] sortedRunWithout(BitSet excluded) {
         long[] run = new long[(size - excluded.cardinality()) * keyWords];
         int keysInRun = 0;
         // Each key is inserted by insertion sort, which is cheap if the keys come almost sorted. In table order they

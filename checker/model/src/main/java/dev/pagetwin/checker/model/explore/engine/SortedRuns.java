@@ -1,7 +1,7 @@
-package dev.pagetwin.checker.model.explore.engine.keys;
+package dev.pagetwin.checker.model.explore.engine;
 
 /** Stores the visited keys in sorted plain arrays, called runs, because a hash table would need spare room. */
-public final class SortedRuns {
+final class SortedRuns {
     private SortedRuns() {}
 
     static int compare(long[] left, int leftOffset, long[] right, int rightOffset, int keyWords) {
@@ -27,7 +27,7 @@ public final class SortedRuns {
     }
 
     /** Merges two runs that have no key in common. */
-    public static long[] merged(long[] left, long[] right, int keyWords) {
+    static long[] merged(long[] left, long[] right, int keyWords) {
         long[] merged = new long[left.length + right.length];
         int leftOffset = 0;
         int rightOffset = 0;
@@ -46,7 +46,7 @@ public final class SortedRuns {
     }
 
     /** To keep the runs few, merges the last ones until each is more than twice as long as the next. */
-    public static long[][] withRunAppended(long[][] runs, long[] newRun, int keyWords) {
+    static long[][] withRunAppended(long[][] runs, long[] newRun, int keyWords) {
         long[] last = newRun;
         int keptRuns = runs.length;
         while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {
