@@ -38,7 +38,7 @@ final class LineCursor {
                     new Line.Piece(text.length(), continuation.number(), continuation.charactersCut() + indentation));
             text.append(continuation.text().substring(indentation));
         }
-        Line line = new Line(file, text.toString(), pieces);
+        Line line = new Line(file, OldSteps.withCurrentNames(text.toString()), pieces);
         requireNotTooLong(line);
         return line;
     }

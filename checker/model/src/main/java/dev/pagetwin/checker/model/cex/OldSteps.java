@@ -9,17 +9,43 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Converts the old step {@code large.writeback-fails ... at=N} to {@code reclaim.writeback ... tagalloc=fails-from-K},
- * which counts allocations instead of pages.
- */
+/** Converts the lines of older files, so that they still open. */
 public final class OldSteps {
     /** The argument {@code at} was the page of the folio, from 0, whose allocation fails. */
     private static final Pattern WRITEBACK_FAILS =
             Pattern.compile("\\blarge\\.writeback-fails( .*?)\\bat=([0-9]{1,3})\\b");
 
+    /** Names that the first files of version 2 have. Each pattern matches only in its own kind of line. */
+    private static final List<Renaming> RENAMINGS = List.of(
+            new Renaming("^()flaw(?= )", "bug"),
+            new Renaming("^(bounds .* )areas(?==)", "devices"),
+            new Renaming("^([0-9]+ .* )area(?==)", "device"),
+            new Renaming("^([0-9]+ +fork\\.)entry\\b", "copy-pte"),
+            new Renaming("^([0-9]+ +mprotect\\.)entry\\b", "change-pte"),
+            new Renaming("^([0-9]+ +mremap\\.)entry\\b", "move-pte"),
+ new Renaming("^((?:[0-9]+| +result) .* rejected )area-has-room\\b", "higher-priority-device-has-room"));
+
+    /** The group of {@code old} is the text before the name. */
+    private record Renaming(Pattern old, String current) {
+        Renaming(String old, String current) {
+            this(Pattern.compile(old), current);
+        }
+    }
+
     private OldSteps() {}
 
+    static String withCurrentNames(String lineOfCounterexample) {
+        String text = lineOfCounterexample;
+        for (Renaming renaming : RENAMINGS) {
+            text = renaming.old().matcher(text).replaceFirst("$1" + renaming.current());
+        }
+        return text;
+    }
+
+    /**
+     * Converts {@code large.writeback-fails ... at=N} to {@code reclaim.writeback ... tagalloc=fails-from-K}, which
+     * counts allocations instead of pages.
+     */
     public static Line inCurrentSyntax(Line line) {
         Matcher old = WRITEBACK_FAILS.matcher(line.text());
         if (!old.find()) {
