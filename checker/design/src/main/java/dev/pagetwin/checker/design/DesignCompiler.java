@@ -27,7 +27,7 @@ import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Compiles a design with javac, in this process. Only this class  needs a JDK. */
+/** Compiles a design with javac, in this process. Only this class needs a JDK. */
 final class DesignCompiler {
     /** Reports need the line numbers of {@code -g}. Sources are preferred, since a compiled class may be stale. */
     private static final List<String> OPTIONS = List.of("-g", "-proc:none", "-nowarn", "-Xprefer:source");

@@ -274,13 +274,11 @@ public final class UserDesign implements Design {
         }
 
         private List<Path> sourceDirectories() {
-
             return source == null ? List.of() : source.directories();
         }
 
         @Override
         public List<String> loadArguments() {
-
             if (source == null) {
                 return arguments(fullName(), classpath());
             }

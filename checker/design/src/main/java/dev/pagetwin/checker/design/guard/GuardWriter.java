@@ -209,7 +209,6 @@ public final class GuardWriter extends ClassVisitor {
 
         CallGuardingVisitor(MethodVisitor next, String methodName) {
             super(Opcodes.ASM9, next);
-
             this.methodName = methodName;
         }
 
@@ -313,7 +312,6 @@ public final class GuardWriter extends ClassVisitor {
 
         MonitorReportingVisitor(MethodVisitor next, int access, String name, String descriptor) {
             super(Opcodes.ASM9, next);
-
             this.access = access;
             this.name = name;
             this.isHook = HOOKS.contains(name + descriptor);

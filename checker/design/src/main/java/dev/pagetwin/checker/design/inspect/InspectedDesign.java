@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.inspect.copy.FieldCopier;

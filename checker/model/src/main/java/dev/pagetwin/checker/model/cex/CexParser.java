@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.harm.Harm;
+import dev.pagetwin.checker.model.harm.StoreHistory;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -10,6 +11,8 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
@@ -242,7 +245,7 @@ public final class CexParser {
      * Parses the indented lines of a counterexample that list how the implementation differs from the specification.
      * Each has three columns, separated by two or more spaces: the place in the state, and the value on each side.
      *
-     * <pre> mm A / vma v0 / mte   spec yes   impl no </pre>
+     * <pre> mm A / vma v0 / mte spec yes impl no </pre>
      */
     private List<Difference> readDifferences() throws CexException {
         List<Difference> differences = new ArrayList<>();
@@ -280,5 +283,47 @@ public final class CexParser {
             throw word.unexpected(word.text().length() + " characters", "at most " + longest);
         }
         return word.text();
+    }
+
+    /** Turns the sentence in a {@code harm} field back into the {@link Harm} that wrote it. */
+    public static final class HarmReader {
+        /** The groups are the process, what it reads, and the virtual page. */
+        private static final Pattern WRONG_READ =
+                Pattern.compile("([A-Z]) reads wrong (tags|data) at v(0|[1-9][0-9]{0,3})");
+
+        private static final Pattern PROCESS = Pattern.compile("\\b[A-Z]\\b");
+
+        private HarmReader() {}
+
+        public static Harm read(String property, String words) {
+            Matcher read = WRONG_READ.matcher(words);
+            int page = read.matches() ? Integer.parseInt(String.valueOf(read.group(3))) : Va.MAX;
+            if (page < Va.MAX) {
+                StoreHistory.Kind kind = "tags".equals(read.group(2)) ? StoreHistory.Kind.TAGS : StoreHistory.Kind.DATA;
+
+                return new Harm.WrongRead(property, kind, process(words.charAt(0)), Va.of(page));
+            }
+            if (words.startsWith(Harm.LeakedTags.PREFIX)) {
+                return new Harm.LeakedTags(property, words.substring(Harm.LeakedTags.PREFIX.length()));
+            }
+            return readEvent(property, words);
+        }
+
+        private static Harm readEvent(String property, String words) {
+            String[] eventAndConsequence = words.split(Harm.Event.CONSEQUENCE_SEPARATOR, 2);
+            String event = eventAndConsequence[0];
+            String consequence = eventAndConsequence.length == 1 ? "" : eventAndConsequence[1];
+            Matcher letter = PROCESS.matcher(event);
+            if (!letter.find()) {
+                return new Harm.Event(property, event, null, "", consequence);
+            }
+            MmId process = process(event.charAt(letter.start()));
+            return new Harm.Event(
+                    property, event.substring(0, letter.start()), process, event.substring(letter.end()), consequence);
+        }
+
+        private static MmId process(char letter) {
+            return MmId.of(letter - 'A');
+        }
     }
 }

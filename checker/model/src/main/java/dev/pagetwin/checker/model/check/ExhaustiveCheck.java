@@ -129,7 +129,6 @@ public record ExhaustiveCheck(
     }
 
     private List<ExplorationSettings> searches() {
-
         List<Preset> supported = DesignPresets.supportedBy(selectedPresets(), design);
         boolean looksForAnyBugOfDesign = !specOnly && wantedBug == null;
         if (looksForAnyBugOfDesign) {
@@ -171,7 +170,6 @@ public record ExhaustiveCheck(
 
     /** The bug whose failure alone ends the search, or null if any failure ends it. */
     private @Nullable SeededBug onlyBugToReport() {
-
         if (wantedBug == null) {
             return null;
         }
@@ -182,7 +180,6 @@ public record ExhaustiveCheck(
     }
 
     PairModelSource modelSource(ExplorationSettings settings, ClusterAndDesignName remote) {
-
         DesignName designName = wantedBug == null
                 ? remote.design()
                 : new DesignName(/* bug= */ wantedBug.id(), /* name= */ "", /* classpath= */ List.of());

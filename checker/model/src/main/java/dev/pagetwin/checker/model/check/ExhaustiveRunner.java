@@ -79,7 +79,6 @@ final class ExhaustiveRunner {
         ExplorationResult lastRow = rows.getLast();
         boolean failed = lastRow.failingSteps() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size());
-
         List<String> notes = notes(rows, failed);
         List<String> tableNotes = finishTable(notSearched);
         notes.addAll(tableNotes);
@@ -186,7 +185,6 @@ final class ExhaustiveRunner {
     }
 
     private List<TestResult> testResults(ExploreReport report, @Nullable Counterexample cex, FailureWriter writer) {
-
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));

@@ -55,7 +55,6 @@ record RandomCheckReporter(
 
     RunResult result(Findings findings, IntSupplier linesOfCaller) {
         List<TestResult> tests = testsOfStages(findings);
-
         ScheduleProgress progress =
                 findings.schedule().progressAfter(findings.search().runs());
         CheckReport report = buildReport(findings, progress);

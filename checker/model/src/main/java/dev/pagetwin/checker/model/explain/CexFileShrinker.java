@@ -47,7 +47,6 @@ public final class CexFileShrinker {
             return changed.withImpact(impact);
         }
         // The old steps no longer lead to any harm, so search for new steps.
-
         return HarmSearch.withHarm(
                 changed,
                 design,

@@ -55,36 +55,28 @@ final class PairExpander extends MachineExpander {
     private static final int MAX_CACHED_STEPS = 1 << 15;
 
     private final Design design;
-
     private final LoadedKernel kernel;
-
     private final Implementation impl;
-
     private final QuickChecks quick;
-
+    private final PairEmitter emitter;
+    private final StepChecker checker;
+    private final Oracle oracleOfChecker = new Oracle();
     private final Machine bootMachine;
+    private final boolean permitsDesignChoices;
+    private final boolean presetHasRaces;
+
+    /** A load only sets the access flag, so loads are tried only with aging. */
+    private final boolean triesLoads;
 
     /**
      * For each action, the ordinal of its {@link Rejection} in the loaded state, or {@link QuickChecks#NOT_REJECTED}.
      */
     private final int[] rejections;
 
-    private final boolean permitsDesignChoices;
-
-    private final boolean presetHasRaces;
-
-    /** A load only sets the access flag, so loads are tried only with aging. */
-    private final boolean triesLoads;
-
     /** For the key of each step whose lockless readers have passed, the bit mask of the monitors that applied. */
     private final Map<LongArrayList, Integer> monitorsOfPassedSteps = new HashMap<>();
 
     private long[] loadedDesignState = {};
-
-    private final PairEmitter emitter;
-    private final StepChecker checker;
-
-    private final Oracle oracleOfChecker = new Oracle();
 
     /** True as long as no step has changed the loaded state, or has failed the quick checks. */
     private boolean isStateStuck;
@@ -110,7 +102,6 @@ final class PairExpander extends MachineExpander {
         this.quick = new QuickChecks(impl);
         this.kernel = new LoadedKernel(bootedKernel);
         this.rejections = new int[actionTable.size()];
-
         this.permitsDesignChoices = settings.compare().permitsDesignChoices();
         this.presetHasRaces = settings.preset().hasRaces();
         this.triesLoads = settings.preset().enablesPath("age");

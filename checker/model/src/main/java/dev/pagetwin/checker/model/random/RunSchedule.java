@@ -41,31 +41,42 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * design, so the command line, a cluster and JUnit all execute the same runs. Thread-safe.
  */
 public final class RunSchedule {
-    private static final EveryNth MUTANTS = EveryNth.lastOfEvery(4);
-
-    /** A run with given steps, such as a replay, may add this many to them. */
-    private static final int MAX_SHORT_STEPS = 600;
-
-    private static final int MAX_LONG_RUN_STEPS = 48_000;
-
-    private static final int RETRIES_PER_STRESS_RUN = 8;
-
     /** The runs, after the replays, of a check's first turn. */
     public static final int FIRST_SHORT_RUNS = 96;
 
     /** The first runs after the replays find most mistakes sooner than the exhaustive runs are planned. */
     public static final int RUNS_BEFORE_EXHAUSTIVE = 2 * FIRST_SHORT_RUNS;
 
-    /**
-     * Neighbours in the lists of presets and cases are similar. A large prime stride gives variety, and reaches all.
-     */
-    private static final long PRIME_STRIDE = 100_003;
+    private static final EveryNth MUTANTS = EveryNth.lastOfEvery(4);
+
+    private static final EveryNth ACTIVITY_RUNS = EveryNth.lastOfEvery(5);
+
+    /** Among the runs that are not activity runs. */
+    private static final EveryNth FRESH_RUNS = EveryNth.firstOfEvery(3);
+
+    /** Among the continued runs. The rest begin with the steps of a seeded bug. */
+    private static final EveryNth PARTIAL_FOLIO_RUNS = EveryNth.lastOfEvery(8);
+
+    private static final int RETRIES_PER_STRESS_RUN = 8;
 
     /** One in so many mutants may use every operation, even if its parent was restricted to a few. */
     private static final int WIDENED_ONE_IN = 2;
 
     /** Most races need a CPU that manages the dirty bit in hardware, so only one run in so many gets another. */
     private static final int SOFTWARE_DIRTY_ONE_IN = 4;
+
+    /**
+     * Neighbours in the lists of presets and cases are similar. A large prime stride gives variety, and reaches all.
+     */
+    private static final long PRIME_STRIDE = 100_003;
+
+    /** A run with given steps, such as a replay, may add this many to them. */
+    private static final int MAX_SHORT_STEPS = 600;
+
+    /** A generous safety limit, as each activity takes many steps. */
+    private static final int MAX_ACTIVITY_RUN_STEPS = 2 * MAX_SHORT_STEPS;
+
+    private static final int MAX_LONG_RUN_STEPS = 48_000;
 
     /** Arch hooks in Java get this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
     private static final long STEPS_PER_PRESET = 1_100;
@@ -77,17 +88,6 @@ public final class RunSchedule {
 
     /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
     private static final long STEPS_FOR_CORE_MM = 600_000;
-
-    private static final EveryNth ACTIVITY_RUNS = EveryNth.lastOfEvery(5);
-
-    /** Among the runs that are not activity runs. */
-    private static final EveryNth FRESH_RUNS = EveryNth.firstOfEvery(3);
-
-    /** Among the continued runs. The rest begin with the steps of a seeded bug. */
-    private static final EveryNth PARTIAL_FOLIO_RUNS = EveryNth.lastOfEvery(8);
-
-    /** A generous safety limit, as each activity takes many steps. */
-    private static final int MAX_ACTIVITY_RUN_STEPS = 2 * MAX_SHORT_STEPS;
 
     private enum Scope {
         /** Only runs of random steps from boot, in one preset whose sizes and CPU never vary. */
@@ -170,7 +170,6 @@ public final class RunSchedule {
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
         this.activityRunPresets = isFullSearch && design.hasOnlyArchHooks() ? ActivityRun.presets(design) : List.of();
         this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
-
         this.defaultRandomSteps = new Lazy<>(() -> stepsForRandomRuns(design));
         this.exhaustiveRuns = new Lazy<>(() -> isFullSearch ? ExhaustiveRun.all(design) : List.of());
     }

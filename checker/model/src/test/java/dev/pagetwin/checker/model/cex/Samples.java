@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.cex.CexParser.HarmReader;
 import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.Minimal.Claim;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexParser.HarmReader;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.HarmReader;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.op.Op;

@@ -137,7 +137,6 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     public Record json() {
-
         return new Document(
                 /* command= */ "review",
                 /* review= */ BlockReservation.NAME,

@@ -107,7 +107,6 @@ public final class SizeShrinker {
 
     private boolean shrinkStepsThenMachine(boolean renewsBudgetInBetween) {
         long adoptionsBefore = best.adoptions();
-
         tryCoarseEdits();
         if (renewsBudgetInBetween) {
             budget.renew();

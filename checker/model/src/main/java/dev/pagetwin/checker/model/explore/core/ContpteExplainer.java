@@ -190,8 +190,7 @@ public final class ContpteExplainer {
         takenSteps.accept(name);
     }
 
-    // ---- steps that leave no trace in the page tables. The core holds a value where the kernel keeps a cleared or new
-    // PTE in a local variable
+    // ---- held values: the core holds one where the kernel keeps a cleared or new PTE in a local variable
 
     /** Reuses a held value of the same page with its dirty bit, so that the PTEs differ if the kernel has lost it. */
     private void hold(Address address, Pte wanted) {
