@@ -245,7 +245,9 @@ public final class CexParser {
      * Parses the indented lines of a counterexample that list how the implementation differs from the specification.
      * Each has three columns, separated by two or more spaces: the place in the state, and the value on each side.
      *
-     * <pre> mm A / vma v0 / mte spec yes impl no </pre>
+     * <pre>
+     *   mm A / vma v0 / mte   spec yes   impl no
+     * </pre>
      */
     private List<Difference> readDifferences() throws CexException {
         List<Difference> differences = new ArrayList<>();
