@@ -20,11 +20,18 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.StampedLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -131,7 +138,7 @@ public final class Inspector {
         return notes;
     }
 
-    /** The fields that have broken the {@link LeakRule}. A cluster's driver adds those of its workers. */
+    /** The fields that have broken the {@code LeakRule}. A cluster's driver adds those of its workers. */
     public Set<String> fieldsWithLeftovers() {
         return fieldsWithLeftovers;
     }
@@ -211,6 +218,123 @@ public final class Inspector {
         private static long valueOf(Object object) {
             boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
             return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);
+        }
+    }
+
+    /** Ends the run if a method changes a field while the checker calls it, which could hide a bug. */
+    private static final class FieldWatch implements QueryWatch {
+        /**
+         * A large machine has many queries in a step, and large fields, so it hashes only this many objects for each.
+         */
+        private static final int OBJECTS_PER_QUERY = 8;
+
+        private final Object design;
+        private final List<Field> fields;
+        private final boolean takesSamples;
+        private final Function<String, Unsupported> refusal;
+        private final long[] hashes;
+        private int queriesToSkip;
+        private int cost;
+
+        FieldWatch(Object design, List<Field> fields, boolean takesSamples, Function<String, Unsupported> refusal) {
+            this.design = design;
+            this.fields = fields;
+            this.takesSamples = takesSamples;
+            this.refusal = refusal;
+            this.hashes = new long[fields.size()];
+        }
+
+        @Override
+        public void before() {
+            if (queriesToSkip == 0) {
+                for (int i = 0; i < hashes.length; i++) {
+                    hashes[i] = hash(fields.get(i));
+                }
+            }
+        }
+
+        /** @throws Unsupported if a field has changed */
+        @Override
+        public void after(String method) {
+            if (queriesToSkip > 0) {
+                queriesToSkip--;
+                return;
+            }
+            cost = 0;
+            for (int i = 0; i < hashes.length; i++) {
+                if (hash(fields.get(i)) != hashes[i]) {
+                    throw refusal.apply(
+                            method + " changes the field " + fields.get(i).getName()
+                                    + " when the checker calls it, which can hide a bug; let it only read, or mark the field"
+                                    + " @Scratch if no hook depends on it");
+                }
+            }
+            queriesToSkip = takesSamples ? cost / OBJECTS_PER_QUERY : 0;
+        }
+
+        private long hash(Field field) {
+            ObjectHash hash = ObjectHash.exact(ReflectedClasses.read(field, design), design);
+            cost += hash.cost();
+            return hash.value();
+        }
+    }
+
+    /**
+     * Refuses a design whose static fields change: one run would affect another, and a search could not save and
+     * restore them. Thread-safe.
+     */
+    static final class StaticStateCheck {
+        private final Collection<Class<?>> loadedClasses;
+
+        private final Set<Class<?>> watchedClasses = new HashSet<>();
+
+        /** The hash of each static field's contents when its class was first seen. */
+        private final Map<Field, Long> initialHashes = new LinkedHashMap<>();
+
+        /**
+         * @param loadedClasses a live view of the design's and its libraries' classes, since more may load at any time
+         */
+        StaticStateCheck(Collection<Class<?>> loadedClasses) {
+            this.loadedClasses = loadedClasses;
+        }
+
+        /** @throws Unsupported if a static field has changed since its class was first seen, or holds a refused lock */
+        synchronized void requireUnchanged() {
+            for (Class<?> type : loadedClasses) {
+                boolean isNewClass = watchedClasses.add(type);
+                if (isNewClass) {
+                    ReflectedClasses.staticFields(type).forEach(StaticStateCheck::refuseSharedLocks);
+                    ReflectedClasses.staticFields(type).forEach(field -> initialHashes.put(field, hash(field)));
+                }
+            }
+            initialHashes.forEach((field, initial) -> {
+                if (hash(field) != initial) {
+                    throw changeError(field);
+                }
+            });
+        }
+
+        /**
+         * Refuses a static semaphore, read-write lock or stamped lock. Nobody can ask which thread holds it, so a
+         * harmless wait for another thread of the search would look like a deadlock.
+         */
+        private static void refuseSharedLocks(Field field) {
+            ObjectGraph.walk(field.getDeclaringClass(), field, object -> {
+                if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {
+                    throw changeError(field);
+                }
+            });
+        }
+
+        private static long hash(Field field) {
+            return ObjectHash.exact(ReflectedClasses.read(field, field.getDeclaringClass()), /* design= */ null)
+                    .value();
+        }
+
+        private static Unsupported changeError(Field field) {
+            return new Unsupported(
+                    field.getDeclaringClass().getName() + "." + field.getName()
+                            + ": this static field changes; keep all state in instance fields, since each run has its own design");
         }
     }
 }
