@@ -139,6 +139,7 @@ public final class Sarif {
         return List.of(new Invocation(/* executionSuccessful= */ false, List.of(error)));
     }
 
+    /** Known failures are left out, because some readers list a suppressed result as a violation. */
     private static boolean isFinding(TestResult test) {
         return test.isNewFailure() || (test.location() != null && !test.isKnownFailure());
     }
@@ -157,6 +158,7 @@ public final class Sarif {
         return rules;
     }
 
+    /** Some readers ignore the level of a result, and show it only if its rule has one. */
     private static Rule rule(String id, String sentence) {
         Message description = new Message(sentence);
         return new Rule(id, id, description, description, description, new Configuration("error"));
