@@ -30,6 +30,9 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
     /** The number of chains that a test should draw from {@link #ofOtherDesigns}. */
     public static final int TRIES_OF_OTHER_DESIGNS = 500;
 
+    /** The same for {@link #inRareStates}: about ten chains for each counterexample. */
+    public static final int TRIES_IN_RARE_STATES = 3_000;
+
     /** The chains of each design, with their relative weight. */
     private final List<Tuple2<Integer, LockstepChains>> weightedDesigns;
 
@@ -70,7 +73,7 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
     public static ImplementationChains inRareStates() {
         List<Tuple2<Integer, LockstepChains>> designs = new ArrayList<>(ofOtherDesigns().weightedDesigns);
         int weightOfOthers = designs.stream().mapToInt(Tuple2::get1).sum();
-        designs.add(Tuple.of(weightOfOthers, equalToSpec(Designs.reference())));
+        designs.add(Tuple.of(weightOfOthers / 2, equalToSpec(Designs.reference())));
         designs.forEach(design -> design.get2().startsInRareStates = true);
         return new ImplementationChains(designs);
     }

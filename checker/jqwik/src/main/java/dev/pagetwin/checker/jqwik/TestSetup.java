@@ -52,6 +52,9 @@ record TestSetup(LockstepChains settings) {
     /** More actions would only lead away from the rare state. */
     private static final int MAX_ACTIONS_IN_RARE_STATE = 20;
 
+    /** A sweep takes more steps than the rest of its chain. */
+    private static final int CHAINS_PER_SWEEP_OF_REJECTIONS = 4;
+
     /** On a large machine, each step compares much state. */
     private static final int MAX_ACTIONS_ON_LARGE_MACHINE = 25;
 
@@ -166,27 +169,34 @@ record TestSetup(LockstepChains settings) {
 
         @Override
         public Shrinkable<ActionChain<Twin>> next(Random random) {
-            if (settings.startsInRareStates) {
-                Arbitrary<LockstepChain> chains = chainsInRareState(RandomNumbers.of(random.nextLong()));
-                return new RerunnableChain(chains.generator(genSize).next(random));
-            }
+            Arbitrary<LockstepChain> chains = settings.startsInRareStates
+                    ? chainsInRareState(RandomNumbers.of(random.nextLong()))
+                    : anyChains(random);
+            return new RerunnableChain(chains.generator(genSize).next(random));
+        }
+
+        private Arbitrary<LockstepChain> anyChains(Random random) {
             if (settings.usesOpenings && random.nextInt(100) < PERCENT_OPENINGS) {
                 Opening opening = anyOpening(RandomNumbers.of(random.nextLong()));
                 if (settings.design.skipReason(opening.preset().bounds()) == null) {
-                    return new RerunnableChain(
-                            chainsAfter(opening).generator(genSize).next(random));
+                    return chainsAfter(opening);
                 }
             }
             Preset preset = presets.next(random).value();
-            boolean isWide =
-                    allowsCallsOnRanges() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            boolean isWide = drawIsWide(preset, random);
+            Preset variant = drawVariant(preset, isWide, random);
+            return chainsOn(variant, isWide, actionsFor(preset, variant), MmActions.MAX_ACTIONS, _ -> {});
+        }
+
+        private boolean drawIsWide(Preset preset, Random random) {
+            return allowsCallsOnRanges() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+        }
+
+        private Preset drawVariant(Preset preset, boolean isWide, Random random) {
             Arbitrary<Preset> variants = isWide
                     ? MachineArbitraries.wideVariants(preset, settings.design)
                     : MachineArbitraries.variants(preset, settings.design);
-            Preset variant = variants.generator(genSize).next(random).value();
-            Arbitrary<LockstepChain> chains =
-                    chainsOn(variant, isWide, actionsFor(preset, variant), MmActions.MAX_ACTIONS, _ -> {});
-            return new RerunnableChain(chains.generator(genSize).next(random));
+            return variants.generator(genSize).next(random).value();
         }
 
         private static Opening anyOpening(RandomNumbers random) {
@@ -215,21 +225,23 @@ record TestSetup(LockstepChains settings) {
             SeededBugRun bugRun = random.pick(SeededBugRun.committed().stream()
                     .filter(run -> isSmallAndSupported(run.preset().bounds()))
                     .toList());
-            Preset preset = DesignPresets.withProfileOfDesign(bugRun.preset(), settings.design);
-            Preset variant = random.nextBoolean() ? preset : PresetVariants.widened(preset);
+            Preset ofBug = DesignPresets.withProfileOfDesign(bugRun.preset(), settings.design);
+            Preset preset = random.nextBoolean() ? ofBug : PresetVariants.widened(ofBug);
+            boolean isWide = drawIsWide(preset, random);
+            Preset variant = drawVariant(preset, isWide, random);
+            MmActions actions = actionsFor(preset, variant);
+
             int length = bugRun.ops().size();
             int leftOut = random.nextBoolean() ? 0 : random.nextInt(length / 2 + 1);
+            boolean triesRejections = random.oneIn(CHAINS_PER_SWEEP_OF_REJECTIONS);
             int index = random.nextInt(Integer.MAX_VALUE);
-            MmActions actions = actionsFor(variant, variant);
-            return chainsOn(
-                    variant,
-                    /* isWide= */ false,
-                    actions,
-                    MAX_ACTIONS_IN_RARE_STATE,
-                    twin -> {
-                        bugRun.ops().subList(0, length - leftOut).forEach(new LiveRun(twin)::take);
-                        actions.tryEachRejection(twin, RejectionRanks.MISSING_OBJECT, index);
-                    });
+            Consumer<Twin> opening = twin -> {
+                bugRun.ops().subList(0, length - leftOut).forEach(new LiveRun(twin)::take);
+                if (triesRejections) {
+                    actions.tryEachRejection(twin, RejectionRanks.MISSING_OBJECT, index);
+                }
+            };
+            return chainsOn(variant, isWide, actions, MAX_ACTIONS_IN_RARE_STATE, opening);
         }
 
         private boolean isSmallAndSupported(Bounds bounds) {

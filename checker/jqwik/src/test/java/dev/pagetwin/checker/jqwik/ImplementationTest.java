@@ -33,7 +33,7 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
-    @Property
+    @Property(tries = ImplementationChains.TRIES_IN_RARE_STATES)
     void allDesignsFollowItInRareStates(@ForAll("rareStates") ActionChain<Twin> chain) {
         Watchdog.watch(chain::run);
     }

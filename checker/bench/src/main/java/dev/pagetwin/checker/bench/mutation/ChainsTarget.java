@@ -23,7 +23,10 @@ final class ChainsTarget extends ImplTarget {
                         "the other designs' chains",
                         ImplementationChains.ofOtherDesigns(),
                         ImplementationChains.TRIES_OF_OTHER_DESIGNS),
-                group("the chains in rare states", ImplementationChains.inRareStates(), DEFAULT_TRIES));
+                group(
+                        "the chains in rare states",
+                        ImplementationChains.inRareStates(),
+                        ImplementationChains.TRIES_IN_RARE_STATES));
     }
 
     private static Group group(String name, Arbitrary<ActionChain<Twin>> chains, int testCount) {
