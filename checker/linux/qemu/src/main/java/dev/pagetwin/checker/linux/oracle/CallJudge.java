@@ -234,15 +234,13 @@ final class CallJudge {
     // neither passes nor fails. An excuse is null if there is none.
 
     /** After an error in the executor's own work, calls may not be made as written. */
-    @Nullable
-    private String excuseForExecutorError() {
+    private @Nullable String excuseForExecutorError() {
         return trace.executorErrors().isEmpty()
                 ? null
                 : trace.executorErrors().get(0).toString();
     }
 
-    @Nullable
-    private String excuseForSetup() {
+    private @Nullable String excuseForSetup() {
         Trace.Completion setup = trace.completion(SETUP_CALL);
         if (setup != null && setup.seen().result() == 0) {
             return null;
@@ -258,8 +256,7 @@ final class CallJudge {
     }
 
     /** An unchecked program's results are not judged, but its later calls need the child. */
-    @Nullable
-    private String excuseForFailedFork(Step step, int firstCall) {
+    private @Nullable String excuseForFailedFork(Step step, int firstCall) {
         if (!program.setup().has(Arg.UNCHECKED)) {
             return null;
         }
@@ -274,8 +271,7 @@ final class CallJudge {
         return null;
     }
 
-    @Nullable
-    private String excuseForWrongResult(Call call, Violation.Mismatch mismatch) {
+    private @Nullable String excuseForWrongResult(Call call, Violation.Mismatch mismatch) {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGE_ERRORS.contains(mismatch.found())) {
             return null;
         }
@@ -291,8 +287,7 @@ final class CallJudge {
     }
 
     /** Returns null only if a process has died for no good reason. */
-    @Nullable
-    private String excuseForMissingResult() {
+    private @Nullable String excuseForMissingResult() {
         // The executor's exit after its own error is no kernel bug. A wait status has the code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;

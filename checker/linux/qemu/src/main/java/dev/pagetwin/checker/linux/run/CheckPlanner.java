@@ -180,8 +180,7 @@ record CheckPlanner(
      * Loads or builds the index. That takes a whole search of the base, but serves any patch, so it is cached. Returns
      * null if there is no base.
      */
-    @Nullable
-    private Index loadOrBuildIndex(
+    private @Nullable Index loadOrBuildIndex(
             KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
         Runner base = run.base();
         VmConfig vm = run.target().base();
