@@ -71,6 +71,7 @@
         <include>checker/example/pom.xml</include>
         <include>checker/example/*.gradle</include>
         <include>checker/jqwik/src/test/**/ImplementationTest.java</include>
+        <include>checker/jqwik/src/test/**/ReferenceSearchTest.java</include>
         <include>checker/example/src/**</include>
         <include>checker/*/src/main/**</include>
         <include>checker/linux/*/src/main/**</include>
