@@ -222,6 +222,8 @@ public final class Setup {
             } catch (SetupException e) {
                 throw blameDiskIfFull(e);
             } finally {
+                // apt's working directories are temporary files, so the objects that use them must go too.
+                downloads.forgetApts();
                 deleteTemporaryFiles();
             }
         } catch (IOException e) {

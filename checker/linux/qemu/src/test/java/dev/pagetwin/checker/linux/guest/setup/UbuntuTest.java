@@ -3,10 +3,13 @@ package dev.pagetwin.checker.linux.guest.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,15 +88,28 @@ class UbuntuTest {
         assertThat(result.code()).as(result.err()).isZero();
     }
 
+    private Mirror mirror() {
+        return new Mirror(null, Path.of(temp + "/host" + Mirror.KEYRING), /* expired= */ false);
+    }
+
     private List<Apt.PackageVersion> findTool(String run) {
-        Mirror mirror = new Mirror(null, Path.of(temp + "/host" + Mirror.KEYRING), /* expired= */ false);
-        return new Apt(temp.resolve(run).resolve("trixie"), Suite.TRIXIE, "arm64", mirror, _ -> {})
+        return new Apt(temp.resolve(run).resolve("trixie"), Suite.TRIXIE, "arm64", mirror(), _ -> {})
                 .withDependencies(List.of("tool"));
     }
 
     @Test
     void findsDebiansMirrorAndKeys() {
         assertThat(findTool("apt")).containsExactly(new Apt.PackageVersion("tool", "1"));
+    }
+
+    /** The end of each download deletes apt's files. These two end early, since the archive has no libc. */
+    @Test
+    void eachDownloadFetchesItsOwnPackageLists() {
+        List<String> progress = new ArrayList<>();
+        Setup setup = new Setup(KernelCache.at(temp.resolve("cache")), mirror(), _ -> {}, progress::add, Stop.NEVER);
+        assertThatThrownBy(setup::libc).isInstanceOf(SetupException.class);
+        assertThatThrownBy(setup::libc).isInstanceOf(SetupException.class);
+        assertThat(progress).filteredOn("fetching what trixie has"::equals).hasSize(2);
     }
 
     @Test
