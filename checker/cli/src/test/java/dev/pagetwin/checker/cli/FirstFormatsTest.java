@@ -21,6 +21,7 @@ class FirstFormatsTest {
                 "fork-keeps-exclusive.cex",
                 "fold-ignores-siblings.cex",
                 "mremap-loses-dirty.cex",
+                "restore-waits-for-entry.cex",
                 "allocation-ignores-priority.cex",
                 "swapoff-looks-at-first-area.cex"
             })

@@ -23,6 +23,7 @@ public final class OldSteps {
             new Renaming("^([0-9]+ +fork\\.)entry\\b", "copy-pte"),
             new Renaming("^([0-9]+ +mprotect\\.)entry\\b", "change-pte"),
             new Renaming("^([0-9]+ +mremap\\.)entry\\b", "move-pte"),
+            new Renaming("^([0-9]+ +swap-in-free\\.)entry\\b", "set-pte"),
             new Renaming("^((?:[0-9]+| +result) .* rejected )area-has-room\\b", "higher-priority-device-has-room"));
 
     /** The group of {@code old} is the text before the name. */
