@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.CexFileShrinker;
+import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
@@ -51,7 +51,7 @@ final class ReplayTarget implements FuzzTarget {
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         if (cex.steps().size() <= MAX_SHRUNK
                 && FailureIdentity.of(cex.divergence()).matches(found)) {
-            Counterexample shrunk = CexFileShrinker.shrink(cex, design, Stop.NEVER);
+            Counterexample shrunk = CounterexampleDrafts.shrinkFile(cex, design, Stop.NEVER);
             if (shrunk.steps().size() > cex.steps().size()) {
                 throw new AssertionError("longer than before:\n" + Counterexamples.print(shrunk));
             }

@@ -18,7 +18,7 @@ import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.CexFileShrinker;
+import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.CexOutput;
@@ -87,7 +87,7 @@ public record DesignTarget(
         }
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
-                ? CexFileShrinker.shrink(cex, failingDesign, context.stop())
+                ? CounterexampleDrafts.shrinkFile(cex, failingDesign, context.stop())
                 : explorer.findShortestCounterexample(cexFile, failingDesign, context);
         if (shrunk == null) {
             // A limit has ended the exhaustive search.
@@ -95,7 +95,7 @@ public record DesignTarget(
         }
         if (!shrunk.steps().equals(cex.steps())) {
             // The steps have changed, so the recorded harm (the effect that a program sees) may no longer be right.
-            shrunk = CexFileShrinker.withRecomputedHarm(shrunk, cex, failingDesign, context.stop());
+            shrunk = CounterexampleDrafts.withRecomputedHarm(shrunk, cex, failingDesign, context.stop());
         }
         return results.write(shrunk, /* proven= */ explorer != null);
     }

@@ -125,6 +125,43 @@ public final class CounterexampleDrafts {
                 .withDescription(DescriptionDraft.describe(draft.steps(), impact), NO_ROOT_CAUSE);
     }
 
+    /**
+     * For the command {@code shrink}. Returns the same object if nothing changes. Otherwise call
+     * {@link #withRecomputedHarm}, because the file's harm belongs to the old steps.
+     */
+    public static Counterexample shrinkFile(Counterexample cex, Design design, Stop stop) {
+        // Take the failure from a replay: an older pagetwin may have missed some broken properties in the file.
+        Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        FailureIdentity identity = FailureIdentity.of(requireRepeatedFailure(replay.divergence(), design));
+        MinimisedRun minimised = minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
+        if (minimised.ops().equals(cex.ops())) {
+            return cex;
+        }
+        // If the counterexample was shrunk before, keep its first length.
+        Integer recordedLength = cex.minimal().from();
+        int originalLength = recordedLength == null ? minimised.originalSteps() : recordedLength;
+        return cex.withRun(minimised.run(), lengthClaim(minimised, originalLength));
+    }
+
+    /** First tries the further steps that led to the harm before the change. */
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
+        Impact oldImpact = before.impact();
+        List<Op> oldStepsToHarm = oldImpact == null
+                ? List.of()
+                : oldImpact.steps().stream().map(Counterexample.Step::op).toList();
+        Impact impact = Impact.afterFurtherSteps(changed, design, oldStepsToHarm);
+        if (impact != null) {
+            return changed.withImpact(impact);
+        }
+        // The old steps no longer lead to any harm, so search for new steps.
+        return HarmSearch.withHarm(
+                changed,
+                design,
+                presetWithAllOperations(changed),
+                Limit.ofSteps(USUAL_STEPS_FOR_HARM).withStopSignal(stop));
+    }
+
     static Divergence requireRepeatedFailure(@Nullable Divergence failureOfReplay, Design design) {
         if (failureOfReplay == null) {
             throw design.exceptionForUnrepeatedFailure();

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.explain.CexFileShrinker;
+import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
@@ -99,7 +99,8 @@ class RareCallsTest {
 
     @Test
     void shrinkingLeavesTheCommittedFileAsItIs() {
-        assertThat(CexFileShrinker.shrink(COMMITTED, LEAK.design(), Stop.NEVER)).isSameAs(COMMITTED);
+        assertThat(CounterexampleDrafts.shrinkFile(COMMITTED, LEAK.design(), Stop.NEVER))
+                .isSameAs(COMMITTED);
     }
 
     @Test
@@ -110,7 +111,7 @@ class RareCallsTest {
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
         assertThat(shortest.minimal().text()).isEqualTo("7 steps, shortest possible");
 
-        Counterexample shrunk = CexFileShrinker.shrink(shortest, LEAK.design(), Stop.NEVER);
+        Counterexample shrunk = CounterexampleDrafts.shrinkFile(shortest, LEAK.design(), Stop.NEVER);
         assertThat(shrunk.ops()).isEqualTo(COMMITTED.ops());
         assertThat(shrunk.minimal().text()).isEqualTo("8 steps, no step can be dropped");
     }
