@@ -124,6 +124,11 @@
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-memory</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-model</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -268,6 +273,11 @@
       <dependency>
         <groupId>net.jqwik</groupId>
         <artifactId>jqwik-api</artifactId>
+        <version>${jqwik.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.jqwik</groupId>
+        <artifactId>jqwik-engine</artifactId>
         <version>${jqwik.version}</version>
       </dependency>
       <dependency>

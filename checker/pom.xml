@@ -16,6 +16,7 @@
 
   <modules>
     <module>common</module>
+    <module>memory</module>
     <module>model</module>
     <module>design</module>
     <module>jqwik</module>

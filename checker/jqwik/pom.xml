@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-memory</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
@@ -44,6 +48,11 @@
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <!-- Its API has no way to run a property on another thread, or to end a try. The version is pinned. -->
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik-engine</artifactId>
     </dependency>
     <dependency>
       <!-- The build tool's own launcher loads ContractOrder. -->
@@ -129,6 +138,7 @@
                 <publish id="pagetwin-impl" from="../../impl"/>
                 <publish id="pagetwin-checker" from=".."/>
                 <publish id="pagetwin-common" from="../common"/>
+                <publish id="pagetwin-memory" from="../memory"/>
                 <publish id="pagetwin-model" from="../model"/>
                 <publish id="pagetwin-design" from="../design"/>
                 <publish id="pagetwin-jqwik" from="."/>
@@ -170,7 +180,7 @@
                     </copy>
                     <!-- The property's methods name types that are not supported, and so are not copied. -->
                     <replaceregexp file="${project.build.directory}/supported/dev/pagetwin/checker/jqwik/memory/MemoryContract.java"
-                                   match="import \S+OwnChains;|/\*\*[^\n]*\n +@API\(status = API.Status.INTERNAL.*?\n    }"
+                                   match="import dev.pagetwin.checker.memory\S+;|/\*\*[^\n]*\n +@API\(status = API.Status.INTERNAL.*?\n    }"
                                    replace="" flags="gs"/>
                   </target>
                 </configuration>

@@ -4,7 +4,7 @@
  *
  * A request is a line "CALL PID A B C D", with the numbers of that call. The answer is a line with
  * a number, or with the reason of a refusal. Each process of Memory is a real one. The first
- * process only passes the requests on.
+ * process only passes the requests on. Each call goes to the kernel as it is, also on a hole.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -46,13 +46,6 @@ struct request {
 static int pipes[PROCESSES][2];
 static sigjmp_buf after_fault;
 
-/*
- * Linux's mremap takes one VMA, and whether pages that are mapped alike are one VMA depends on
- * their history. Memory asks only that they are alike. No system call tells that, so this has each
- * page's last prot. Nothing else reads it.
- */
-static int prots[PAGES];
-
 #ifdef __aarch64__
 #define TAGGED PROT_MTE
 
@@ -92,18 +85,13 @@ static void *address(long page)
 	return (void *)(BASE + page * PAGE);
 }
 
-static long result(bool failed)
+/* @enomem: what ENOMEM means in this call. Most calls use it for a hole, or for a page in the way.
+ */
+static long result(bool failed, long enomem)
 {
 	if (!failed)
 		return 0;
-	return errno == ENOMEM ? NO_MEMORY : INVALID;
-}
-
-/* Linux's calls are not atomic: they work up to a hole, and then fail. So ask first, with a call
- * that does nothing. */
-static bool has_hole(long page, long pages)
-{
-	return msync(address(page), pages * PAGE, MS_ASYNC) != 0;
+	return errno == ENOMEM ? enomem : INVALID;
 }
 
 static int prot_of(long prot, long tagged)
@@ -111,64 +99,6 @@ static int prot_of(long prot, long tagged)
 	static const int bits[] = { PROT_NONE, PROT_READ, PROT_READ | PROT_WRITE };
 
 	return bits[prot] | (tagged ? TAGGED : 0);
-}
-
-static long do_mmap(long page, long pages, int prot)
-{
-	if (mmap(address(page), pages * PAGE, prot, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1,
-	         0) == MAP_FAILED)
-		return result(true);
-	for (long i = page; i < page + pages; i++)
-		prots[i] = prot;
-	return 0;
-}
-
-static long do_mprotect(long page, long pages, int prot)
-{
-	if (has_hole(page, pages))
-		return INVALID;
-	if (mprotect(address(page), pages * PAGE, prot))
-		return result(true);
-	for (long i = page; i < page + pages; i++)
-		prots[i] = prot | (prots[i] & TAGGED);
-	return 0;
-}
-
-static bool remap(long page, long pages, long to, long new_pages)
-{
-	int flags = to == page ? 0 : MREMAP_MAYMOVE | MREMAP_FIXED;
-
-	return mremap(address(page), pages * PAGE, new_pages * PAGE, flags, address(to)) !=
-	       MAP_FAILED;
-}
-
-/* For pages in several VMAs. The last page that stays does the resizing. */
-static bool remap_each_page(long page, long pages, long to, long new_pages)
-{
-	long last = (pages < new_pages ? pages : new_pages) - 1;
-
-	for (long i = 0; i < last; i++)
-		if (!remap(page + i, 1, to + i, 1))
-			return false;
-	return remap(page + last, pages - last, to + last, new_pages - last);
-}
-
-static long do_mremap(long page, long pages, long to, long new_pages)
-{
-	int prot = prots[page];
-
-	if (has_hole(page, pages))
-		return INVALID;
-	for (long i = page; i < page + pages; i++)
-		if (prots[i] != prot)
-			return INVALID;
-	/* In place, ENOMEM means that a page to add is mapped. */
-	if (!remap(page, pages, to, new_pages) &&
-	    (errno != EFAULT || !remap_each_page(page, pages, to, new_pages)))
-		return to == page ? INVALID : result(true);
-	for (long i = to; i < to + new_pages; i++)
-		prots[i] = prot;
-	return 0;
 }
 
 static void on_fault(int signal, siginfo_t *info, void *context)
@@ -194,27 +124,35 @@ static long do_access(const char *call, long pointer, long value)
 	return 0;
 }
 
+static long do_range(const struct request *r)
+{
+	int fixed = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
+	int moves = r->c == r->a ? 0 : MREMAP_MAYMOVE | MREMAP_FIXED;
+	void *start = address(r->a);
+	long length = r->b * PAGE;
+
+	if (!strcmp(r->call, "mmap"))
+		return result(mmap(start, length, prot_of(r->c, r->d), fixed, -1, 0) == MAP_FAILED,
+		              NO_MEMORY);
+	if (!strcmp(r->call, "munmap"))
+		return result(munmap(start, length), NO_MEMORY);
+	if (!strcmp(r->call, "mprotect"))
+		return result(mprotect(start, length, prot_of(r->c, r->d)), INVALID);
+	if (!strcmp(r->call, "mremap"))
+		return result(mremap(start, length, r->d * PAGE, moves, address(r->c)) ==
+		                      MAP_FAILED,
+		              moves ? NO_MEMORY : INVALID);
+	if (!strcmp(r->call, "dontNeed"))
+		return result(madvise(start, length, MADV_DONTNEED), INVALID);
+	/* pageOut. MADV_PAGEOUT would write to the host's swap. */
+	return result(madvise(start, length, MADV_COLD), INVALID);
+}
+
 static long do_call(const struct request *r)
 {
-	if (!strcmp(r->call, "mmap"))
-		return do_mmap(r->a, r->b, prot_of(r->c, r->d));
-	if (!strcmp(r->call, "munmap"))
-		return result(munmap(address(r->a), r->b * PAGE));
-	if (!strcmp(r->call, "mprotect"))
-		return do_mprotect(r->a, r->b, prot_of(r->c, r->d));
-	if (!strcmp(r->call, "mremap"))
-		return do_mremap(r->a, r->b, r->c, r->d);
-	if (!strcmp(r->call, "dontNeed"))
-		return has_hole(r->a, r->b)
-		               ? INVALID
-		               : result(madvise(address(r->a), r->b * PAGE, MADV_DONTNEED));
-	if (!strcmp(r->call, "pageOut")) {
-		/* MADV_PAGEOUT would write to the host's swap. This hint does not, and a kernel may
-		 * lack it. */
-		madvise(address(r->a), r->b * PAGE, MADV_COLD);
-		return has_hole(r->a, r->b) ? INVALID : 0;
-	}
-	return do_access(r->call, BASE + r->a, r->b);
+	bool is_access = strstr("load store ldg stg", r->call);
+
+	return is_access ? do_access(r->call, BASE + r->a, r->b) : do_range(r);
 }
 
 static void answer(long value)

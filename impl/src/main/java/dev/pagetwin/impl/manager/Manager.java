@@ -40,6 +40,7 @@ public final class Manager implements Memory {
 
     private final Config config;
     private final Claim claim;
+    private final Kernel kernel;
     private final KernelView view;
     private final Steps steps;
     private final Parts parts;
@@ -88,7 +89,7 @@ public final class Manager implements Memory {
         this.config = config;
         claim = policy.claim();
         Tuning tuning = new Tuning(/* slotCache= */ false, /* syncDevice= */ true, claim);
-        Kernel kernel = new Kernel(config.geometry(), tuning, design, paths);
+        kernel = new Kernel(config.geometry(), tuning, design, paths);
         view = kernel.view();
         steps = newSteps.apply(kernel);
         parts = new Parts(config, policy, view, steps);
@@ -143,6 +144,67 @@ public final class Manager implements Memory {
         touch(va, pte);
         if (PteCodec.isTagged(pte)) {
             must(steps.stg(pid, va, offsetOf(pointer) / GRANULE, Memory.tag(pointer)));
+        }
+    }
+
+    @Override
+    public void loadRange(int pid, long pointer, byte[] bytes) {
+        forEachPage(
+                pid,
+                pointer,
+                bytes.length,
+                /* unit= */ 1,
+                (va, offset, from, length) ->
+                        parts.bytes.load(touch(va, walk(pid, va, /* write= */ false)), offset, bytes, from, length));
+    }
+
+    @Override
+    public void storeRange(int pid, long pointer, byte[] bytes) {
+        forEachPage(
+                pid,
+                pointer,
+                bytes.length,
+                /* unit= */ 1,
+                (va, offset, from, length) ->
+                        parts.bytes.store(touch(va, walk(pid, va, /* write= */ true)), offset, bytes, from, length));
+    }
+
+    @Override
+    public void ldgRange(int pid, long pointer, byte[] tags) {
+        forEachPage(pid, pointer, tags.length, GRANULE, (va, granule, from, length) -> {
+            long pte = walk(pid, va, /* write= */ false);
+            @PfnNo int frame = touch(va, pte);
+            for (int i = 0; i < length; i++) {
+                tags[from + i] = (byte) (PteCodec.isTagged(pte) ? view.tagMemory(frame, granule + i) : 0);
+            }
+        });
+    }
+
+    @Override
+    public void stgRange(int pid, long pointer, byte[] tags) {
+        forEachPage(pid, pointer, tags.length, GRANULE, (va, granule, from, length) -> {
+            long pte = walk(pid, va, /* write= */ true);
+            touch(va, pte);
+            for (int i = 0; PteCodec.isTagged(pte) && i < length; i++) {
+                must(steps.stg(pid, va, granule + i, tags[from + i] & 15));
+            }
+        });
+    }
+
+    /** Copies {@code length} elements between the page's {@code first} and the array's {@code from}. */
+    private interface PageCopy {
+        void copy(@VpnNo int va, int first, int from, int length);
+    }
+
+    /** @param unit the bytes of memory for each of the {@code count} elements */
+    private void forEachPage(int pid, long pointer, int count, int unit, PageCopy copy) {
+        int done = 0;
+        while (done < count) {
+            long address = Memory.address(pointer) + (long) done * unit;
+            int first = offsetOf(address) / unit;
+            int length = Math.min(count - done, PAGE / unit - first);
+            copy.copy(pageOf(pid, address), first, done, length);
+            done += length;
         }
     }
 
@@ -392,6 +454,16 @@ public final class Manager implements Memory {
         requireRange(pid, page, 1);
         long pte = view.rawPte(pid, Ids.vpn(page));
         return PteCodec.isCont(pte) ? OptionalInt.of(PteCodec.pfn(pte)) : OptionalInt.empty();
+    }
+
+    /**
+     * For the checker, which adds its leak rule to the design.
+     *
+     * @hidden
+     */
+    @API(status = API.Status.INTERNAL)
+    public Kernel kernel() {
+        return kernel;
     }
 
     /** How often the event has happened since boot. */

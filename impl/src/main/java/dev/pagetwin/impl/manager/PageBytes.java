@@ -45,10 +45,19 @@ final class PageBytes {
             if (load(frame, offset) == value) {
                 return;
             }
-            buffer = unshare(buffer);
-            bufferOfFrame[frame] = buffer;
+            buffer = unshare(frame);
         }
         chunkOf(buffer)[startOf(buffer) + offset] = value;
+    }
+
+    void load(@PfnNo int frame, int offset, byte[] bytes, int from, int length) {
+        int buffer = bufferOfFrame[frame];
+        System.arraycopy(chunkOf(buffer), startOf(buffer) + offset, bytes, from, length);
+    }
+
+    void store(@PfnNo int frame, int offset, byte[] bytes, int from, int length) {
+        int buffer = references[bufferOfFrame[frame]] == 1 ? bufferOfFrame[frame] : unshare(frame);
+        System.arraycopy(bytes, from, chunkOf(buffer), startOf(buffer) + offset, length);
     }
 
     void copy(@PfnNo int to, @PfnNo int from) {
@@ -85,9 +94,12 @@ final class PageBytes {
         }
     }
 
-    private int unshare(int shared) {
+    /** Gives the frame a buffer of its own, and returns that. */
+    private int unshare(@PfnNo int frame) {
+        int shared = bufferOfFrame[frame];
         int own = freeBuffers.isEmpty() ? newBuffer() : freeBuffers.pop();
         references[own] = 1;
+        bufferOfFrame[frame] = own;
         dropReference(shared);
         if (shared == ZEROS) {
             Arrays.fill(chunkOf(own), startOf(own), startOf(own) + PAGE, (byte) 0);

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.id.Prot;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.apiguardian.api.API;
 
 /**
@@ -14,7 +15,8 @@ import org.apiguardian.api.API;
  * address with a tag in bits 56 to 59; its bits 60 to 63 are ignored.
  *
  * <p>A call that throws {@link Refused} has changed nothing that a program can see. The reason is {@code INVALID}
- * unless another is named. {@link MemorySpecification} is the exact definition.
+ * unless another is named. {@link MemorySpecification} is the exact definition. Where Linux does otherwise, as with a
+ * range that has a hole, an implementation may follow it: {@link LinuxOutcomes} lists those cases.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
 public interface Memory extends AutoCloseable {
@@ -29,16 +31,16 @@ public interface Memory extends AutoCloseable {
      * all processes together would map more than {@code ram + swap} pages, or more than {@code ram} with swap off. A
      * page that two processes share counts twice.
      *
-     * @param processes process numbers are below this
-     * @param pages page numbers are below this
-     * @param ram the pages that can always be used without swap, which may be fewer than the frames
-     * @param swap the pages that swap adds to those
+     * @param processes process numbers are below this; at least 1
+     * @param pages page numbers are below this; at least 1
+     * @param ram the pages that can always be used without swap, which may be fewer than the frames; not negative
+     * @param swap the pages that swap adds to those; not negative
      */
     record Limits(int processes, int pages, long ram, long swap) {}
 
     /** What an implementation may lack. */
     enum Feature {
-        /** Tagged mappings, {@link #ldg} and {@link #stg}. Without them, pointers have the tag 0. */
+        /** Tagged mappings, {@link #ldg}, {@link #stg} and their ranges. Without them, pointers have the tag 0. */
         TAGS,
         /** {@link #swapon} and {@link #swapoff}. */
         SWAP,
@@ -109,6 +111,52 @@ public interface Memory extends AutoCloseable {
      * writable.
      */
     void stg(int pid, long pointer);
+
+    /**
+     * Reads {@code bytes.length} bytes, which may span pages. Like {@code process_vm_readv}, it checks no tag. Refused
+     * with {@code SEGV} unless all of them are readable, and {@code bytes} is then undefined.
+     */
+    default void loadRange(int pid, long pointer, byte[] bytes) {
+        forEachByte(pid, pointer, bytes.length, (matching, i) -> bytes[i] = load(pid, matching));
+    }
+
+    /**
+     * Writes the bytes, which may span pages, and checks no tag. Refused with {@code SEGV} unless all of them are
+     * writable. If it is refused at a page, it may have written the pages before that one.
+     */
+    default void storeRange(int pid, long pointer, byte[] bytes) {
+        forEachByte(pid, pointer, bytes.length, (matching, i) -> store(pid, matching, bytes[i]));
+    }
+
+    /** {@link #ldg} of {@code tags.length} granules, from the pointer's on. Refused as {@link #loadRange} is. */
+    default void ldgRange(int pid, long pointer, byte[] tags) {
+        for (int i = 0; i < tags.length; i++) {
+            tags[i] = (byte) ldg(pid, address(pointer) + (long) i * GRANULE);
+        }
+    }
+
+    /**
+     * Gives {@code tags.length} granules, from the pointer's on, the low four bits of a byte each. Does nothing in an
+     * untagged page. Refused as {@link #storeRange} is.
+     */
+    default void stgRange(int pid, long pointer, byte[] tags) {
+        for (int i = 0; i < tags.length; i++) {
+            stg(pid, address(pointer) + (long) i * GRANULE | pointer(0, 0, tags[i]));
+        }
+    }
+
+    /** Passes on the index of each byte, and a pointer to it that has its granule's tag. */
+    private void forEachByte(int pid, long pointer, int length, BiConsumer<Long, Integer> access) {
+        boolean hasTags = !lacks().contains(Feature.TAGS);
+        int tag = 0;
+        for (int i = 0; i < length; i++) {
+            long address = address(pointer) + i;
+            if (hasTags && (i == 0 || address % GRANULE == 0)) {
+                tag = ldg(pid, address);
+            }
+            access.accept(address | pointer(0, 0, tag), i);
+        }
+    }
 
     /**
      * How many frames, slots, saved tags and blocks of tag storage are in use: 0 when nothing is mapped. If this is

@@ -1,8 +1,9 @@
 package dev.pagetwin.spec.memory;
 
 import dev.pagetwin.spec.id.Prot;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -10,22 +11,27 @@ import java.util.TreeMap;
 import org.apiguardian.api.API;
 
 /**
- * What each call of {@link Memory} must do. A process is a map from page numbers to pages, and a page is two maps, to
- * bytes and to tags. Each call checks all its arguments first, so a refusal changes nothing. Memory never runs out
- * here: {@link #mayRunOut} says when an implementation's may.
+ * What each call of {@link Memory} must do. A process is a map from page numbers to pages. Each call checks all its
+ * arguments first, so a refusal changes nothing; {@link LinuxOutcomes} has what else a call may do. Memory never runs
+ * out here: {@link #mayRunOut} says when an implementation's may.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
 public final class MemorySpecification implements Memory {
+    private static final ByteBuffer ZERO_BYTES = ByteBuffer.allocate(PAGE).asReadOnlyBuffer();
+    private static final ByteBuffer ZERO_TAGS =
+            ByteBuffer.allocate(PAGE / GRANULE).asReadOnlyBuffer();
+
     /**
      * A mapped page. Pages are values, so processes can share them.
      *
-     * @param bytes by offset; a missing byte is 0
-     * @param tags by the number of the granule; a missing tag is 0
+     * @param mayBeginVma whether a call's range has begun or ended here. Linux does not always merge VMAs again
+     * @param bytes by offset; read-only
+     * @param tags by the number of the granule; read-only
      */
-    public record Page(Prot prot, boolean tagged, Map<Integer, Byte> bytes, Map<Integer, Integer> tags) {
+    public record Page(Prot prot, boolean tagged, boolean mayBeginVma, ByteBuffer bytes, ByteBuffer tags) {
         /** The tag of the granule that holds the byte {@code offset}. */
         public int tagAt(int offset) {
-            return tags.getOrDefault(offset / GRANULE, 0);
+            return tags.get(offset / GRANULE);
         }
 
         /** Whether one VMA could hold both pages. */
@@ -33,8 +39,17 @@ public final class MemorySpecification implements Memory {
             return prot == other.prot && tagged == other.tagged;
         }
 
-        private Page zeroed() {
-            return new Page(prot, tagged, Map.of(), Map.of());
+        /** Whether all bytes and tags are 0. */
+        public boolean isZero() {
+            return bytes.equals(ZERO_BYTES) && tags.equals(ZERO_TAGS);
+        }
+
+        private static Page fresh(Prot prot, boolean tagged) {
+            return new Page(prot, tagged, /* mayBeginVma= */ false, ZERO_BYTES, ZERO_TAGS);
+        }
+
+        private Page holding(ByteBuffer newBytes, ByteBuffer newTags) {
+            return new Page(prot, tagged, mayBeginVma, newBytes, newTags);
         }
     }
 
@@ -56,20 +71,24 @@ public final class MemorySpecification implements Memory {
     @Override
     public void mmap(int pid, int page, int pages, Prot prot, boolean tagged) {
         Map<Integer, Page> range = range(pid, page, pages);
+        Page fresh = Page.fresh(prot, tagged);
         for (int i = 0; i < pages; i++) {
-            range.put(page + i, new Page(prot, tagged, Map.of(), Map.of()));
+            range.put(page + i, fresh);
         }
+        splitVmas(pid, page, page + pages);
     }
 
     @Override
     public void munmap(int pid, int page, int pages) {
         range(pid, page, pages).clear();
+        splitVmas(pid, page + pages);
     }
 
     @Override
     public void mprotect(int pid, int page, int pages, Prot prot, boolean tagged) {
         rangeWithoutHoles(pid, page, pages)
-                .replaceAll((_, old) -> new Page(prot, tagged || old.tagged, old.bytes, old.tags));
+                .replaceAll((_, old) -> new Page(prot, tagged || old.tagged, old.mayBeginVma, old.bytes, old.tags));
+        splitVmas(pid, page, page + pages);
     }
 
     @Override
@@ -85,14 +104,16 @@ public final class MemorySpecification implements Memory {
         }
 
         source.clear();
+        Page added = Page.fresh(moved.getFirst().prot, moved.getFirst().tagged);
         for (int i = 0; i < newPages; i++) {
-            target.put(to + i, i < pages ? moved.get(i) : moved.getFirst().zeroed());
+            target.put(to + i, i < pages ? moved.get(i) : added);
         }
+        splitVmas(pid, page + pages, to, to + newPages);
     }
 
     @Override
     public void dontNeed(int pid, int page, int pages) {
-        rangeWithoutHoles(pid, page, pages).replaceAll((_, old) -> old.zeroed());
+        rangeWithoutHoles(pid, page, pages).replaceAll((_, old) -> old.holding(ZERO_BYTES, ZERO_TAGS));
     }
 
     /** No program can see where a page is. */
@@ -131,15 +152,13 @@ public final class MemorySpecification implements Memory {
     public byte load(int pid, long pointer) {
         Page page = accessible(pid, pointer, Prot.RO);
         checkTag(page, pointer);
-        return page.bytes.getOrDefault(offset(pointer), (byte) 0);
+        return page.bytes.get(offset(pointer));
     }
 
     @Override
     public void store(int pid, long pointer, byte value) {
-        Page old = accessible(pid, pointer, Prot.RW);
-        checkTag(old, pointer);
-        Map<Integer, Byte> bytes = with(old.bytes, offset(pointer), value);
-        replace(pid, pointer, new Page(old.prot, old.tagged, bytes, old.tags));
+        checkTag(accessible(pid, pointer, Prot.RW), pointer);
+        storeRange(pid, pointer, new byte[] {value});
     }
 
     @Override
@@ -149,22 +168,65 @@ public final class MemorySpecification implements Memory {
 
     @Override
     public void stg(int pid, long pointer) {
-        Page old = accessible(pid, pointer, Prot.RW);
-        if (old.tagged) {
-            Map<Integer, Integer> tags = with(old.tags, offset(pointer) / GRANULE, Memory.tag(pointer));
-            replace(pid, pointer, new Page(old.prot, old.tagged, old.bytes, tags));
+        stgRange(pid, pointer, new byte[] {(byte) Memory.tag(pointer)});
+    }
+
+    @Override
+    public void loadRange(int pid, long pointer, byte[] bytes) {
+        for (Part part : parts(pid, pointer, bytes.length, /* unit= */ 1, Prot.RO)) {
+            part.page.bytes.get(part.inPage, bytes, part.inArray, part.length);
+        }
+    }
+
+    @Override
+    public void storeRange(int pid, long pointer, byte[] bytes) {
+        for (Part part : parts(pid, pointer, bytes.length, /* unit= */ 1, Prot.RW)) {
+            process(pid).put(part.number, part.page.holding(part.write(part.page.bytes, bytes), part.page.tags));
+        }
+    }
+
+    @Override
+    public void ldgRange(int pid, long pointer, byte[] tags) {
+        for (Part part : parts(pid, pointer, tags.length, GRANULE, Prot.RO)) {
+            part.page.tags.get(part.inPage, tags, part.inArray, part.length);
+        }
+    }
+
+    @Override
+    public void stgRange(int pid, long pointer, byte[] tags) {
+        byte[] lowBits = new byte[tags.length];
+        for (int i = 0; i < tags.length; i++) {
+            lowBits[i] = (byte) (tags[i] & 15);
+        }
+        for (Part part : parts(pid, pointer, tags.length, GRANULE, Prot.RW)) {
+            if (part.page.tagged) {
+                process(pid).put(part.number, part.page.holding(part.page.bytes, part.write(part.page.tags, lowBits)));
+            }
         }
     }
 
     /** Whether an implementation may refuse, with {@code NO_MEMORY}, a call that leads to this state. */
     public boolean mayRunOut() {
-        long mapped = processes.values().stream().mapToLong(Map::size).sum();
-        return mapped - limits.ram() > (swapIsOn ? limits.swap() : 0);
+        return mappedPages() - limits.ram() > (swapIsOn ? limits.swap() : 0);
+    }
+
+    /** The pages that all processes map together. */
+    public long mappedPages() {
+        long mapped = 0;
+        for (Map<Integer, Page> pages : processes.values()) {
+            mapped += pages.size();
+        }
+        return mapped;
     }
 
     /** The processes that exist, in order. */
     public List<Integer> pids() {
         return List.copyOf(processes.keySet());
+    }
+
+    /** Whether the process is one of {@link #pids}. */
+    public boolean exists(int pid) {
+        return processes.containsKey(pid);
     }
 
     /** A view of the mapped pages of a process that exists, by their numbers. */
@@ -183,6 +245,11 @@ public final class MemorySpecification implements Memory {
         processes.forEach((pid, pages) -> copy.processes.put(pid, new TreeMap<>(pages)));
         copy.swapIsOn = swapIsOn;
         return copy;
+    }
+
+    /** Whether no call can tell the two states apart. */
+    public boolean hasStateOf(MemorySpecification other) {
+        return swapIsOn == other.swapIsOn && processes.equals(other.processes);
     }
 
     private NavigableMap<Integer, Page> process(int pid) {
@@ -205,6 +272,36 @@ public final class MemorySpecification implements Memory {
         return range;
     }
 
+    private void splitVmas(int pid, int... edges) {
+        for (int edge : edges) {
+            if (process(pid).get(edge) instanceof Page old) {
+                process(pid).put(edge, new Page(old.prot, old.tagged, /* mayBeginVma= */ true, old.bytes, old.tags));
+            }
+        }
+    }
+
+    /** The bytes or tags of an array that fall into one page. */
+    private record Part(int number, Page page, int inPage, int inArray, int length) {
+        ByteBuffer write(ByteBuffer old, byte[] array) {
+            byte[] copy = new byte[old.capacity()];
+            old.get(0, copy);
+            System.arraycopy(array, inArray, copy, inPage, length);
+            return ByteBuffer.wrap(copy).asReadOnlyBuffer();
+        }
+    }
+
+    /** @param unit the bytes of memory for an element of the array */
+    private List<Part> parts(int pid, long pointer, int length, int unit, Prot needed) {
+        List<Part> parts = new ArrayList<>();
+        for (int done = 0; done < length; done += parts.getLast().length) {
+            long next = Memory.address(pointer) + (long) done * unit;
+            int inPage = offset(next) / unit;
+            int inThisPage = Math.min(length - done, PAGE / unit - inPage);
+            parts.add(new Part(pageNumber(next), accessible(pid, next, needed), inPage, done, inThisPage));
+        }
+        return parts;
+    }
+
     private Page accessible(int pid, long pointer, Prot needed) {
         Page page = process(pid).get(pageNumber(pointer));
         if (page == null || page.prot.compareTo(needed) < 0) {
@@ -219,10 +316,6 @@ public final class MemorySpecification implements Memory {
         }
     }
 
-    private void replace(int pid, long pointer, Page page) {
-        process(pid).put(pageNumber(pointer), page);
-    }
-
     /** An address beyond all pages gets the largest int, which no limit allows. */
     private static int pageNumber(long pointer) {
         return Math.clamp(Memory.address(pointer) / PAGE, 0, Integer.MAX_VALUE);
@@ -230,12 +323,6 @@ public final class MemorySpecification implements Memory {
 
     private static int offset(long pointer) {
         return (int) (Memory.address(pointer) % PAGE);
-    }
-
-    private static <V extends Number> Map<Integer, V> with(Map<Integer, V> map, int key, V value) {
-        Map<Integer, V> copy = new HashMap<>(map);
-        copy.put(key, value);
-        return Map.copyOf(copy);
     }
 
     private static void require(boolean condition, String otherwise) {

@@ -163,6 +163,22 @@ class MemorySpecificationTest {
                 .isFalse();
     }
 
+    @Test
+    void rangesSpanPagesAndCheckNoTag() {
+        memory.storeRange(0, pointer(2, Memory.PAGE - 1, 9), new byte[] {1, 2});
+        memory.stgRange(0, pointer(2, Memory.PAGE - 1, 9), new byte[] {0x13, 4});
+        byte[] bytes = {9, 9, 9, 9};
+        byte[] tags = {9, 9, 9, 9, 9};
+        memory.loadRange(0, pointer(2, Memory.PAGE - 2, 9), bytes);
+        memory.ldgRange(0, pointer(2, Memory.PAGE - 17, 9), tags);
+
+        assertThat(bytes).containsExactly(0, 1, 2, 0);
+        assertThat(tags).containsExactly(0, 3, 4, 0, TAG);
+        assertRefused(Reason.SEGV, () -> memory.storeRange(0, pointer(3, Memory.PAGE - 1, 0), bytes));
+        assertRefused(Reason.SEGV, () -> memory.stgRange(0, pointer(3, Memory.PAGE - 1, 0), tags));
+        assertRefused(Reason.SEGV, () -> memory.loadRange(0, pointer(1, Memory.PAGE - 1, 0), bytes));
+    }
+
     private void assertWritten(int pid, int page) {
         assertThat(memory.ldg(pid, pointer(page, OFFSET, 0))).isEqualTo(TAG);
         assertThat(memory.load(pid, pointer(page, OFFSET, TAG))).isEqualTo(VALUE);

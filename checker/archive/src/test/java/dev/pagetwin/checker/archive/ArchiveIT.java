@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The first program in the release archive, and the files of the archive. */
 class ArchiveIT {
-    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "design", "jqwik");
+    private static final List<String> LIBRARY_MODULES =
+            List.of("spec", "impl", "common", "memory", "model", "design", "jqwik");
     private static final String VERSION = Installation.VERSION;
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");

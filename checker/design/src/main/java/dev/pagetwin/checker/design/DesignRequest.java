@@ -32,6 +32,11 @@ record DesignRequest(
         return new DesignRequest(name, classpathOf(type), /* source= */ null, loaderOf(type));
     }
 
+    /** For a class that is only read, and so needs no constructor. */
+    static DesignRequest forLoadedClass(Class<?> type) throws DesignException {
+        return new DesignRequest(type.getName(), classpathOf(type), /* source= */ null, loaderOf(type));
+    }
+
     private static List<Path> classpathOf(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL location = source == null ? null : source.getLocation();

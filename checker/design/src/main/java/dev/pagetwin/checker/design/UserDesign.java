@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.FieldValues;
 import dev.pagetwin.checker.design.inspect.Inspector;
+import dev.pagetwin.checker.design.inspect.LeakRuleAdapter;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.lines.LineCoverage.LineHits;
 import dev.pagetwin.checker.design.trace.FieldWriteFinder;
@@ -108,6 +109,15 @@ public final class UserDesign implements Design {
     /** @throws DesignException as {@link #of(Class, List)} does */
     public static UserDesign of(Class<?> type) throws DesignException {
         return of(type, List.of());
+    }
+
+    /**
+     * The leak rule for instances of a design that the user creates.
+     *
+     * @throws DesignException if the class does not come from a file
+     */
+    public static LeakRuleAdapter leakRuleOf(Class<?> type) throws DesignException {
+        return UserDesignLoader.leakRuleOf(type);
     }
 
     /** The full name of the class with its parameters, as {@link #load} takes it. */

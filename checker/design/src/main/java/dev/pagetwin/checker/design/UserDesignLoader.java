@@ -3,6 +3,7 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.Inspector;
+import dev.pagetwin.checker.design.inspect.LeakRuleAdapter;
 import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
 import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.StaticReads;
@@ -37,6 +38,13 @@ final class UserDesignLoader {
         } catch (Throwable e) {
             throw explainLoadFailure(request.name(), e);
         }
+    }
+
+    /** Only reads the class files. */
+    static LeakRuleAdapter leakRuleOf(Class<?> type) throws DesignException {
+        DesignClassLoader loader = DesignRequest.forLoadedClass(type).newLoader();
+        loader.lineCoverage().instrumentReachableClasses(type.getName(), loader::ownClassFile);
+        return new LeakRuleAdapter(type, loader.lineCoverage(), analyseLeakCheck(type, loader));
     }
 
     private static UserDesign inspect(DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator)

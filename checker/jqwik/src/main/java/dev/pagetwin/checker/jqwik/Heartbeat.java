@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * Prints how far long work has come, every five seconds. It does so when the work reports progress, or asks whether to
  * stop. It never stops the work.
  */
-final class Heartbeat implements Stop, Progress {
+public final class Heartbeat implements Stop, Progress {
     private static final int PERIOD_SECONDS = 5;
 
     private final Consumer<String> printer;
@@ -22,13 +22,13 @@ final class Heartbeat implements Stop, Progress {
     }
 
     /** For the work of a test that may still pass. The progress goes on the test's own line. */
-    static Heartbeat ofTest(String test) {
+    public static Heartbeat ofTest(String test) {
         ConsoleStatusLine.begin(test);
         return new Heartbeat(ConsoleStatusLine::progress);
     }
 
     /** For the work after a failure. The progress gets lines of its own. */
-    static Heartbeat afterFailure(String work) {
+    public static Heartbeat afterFailure(String work) {
         ConsoleStatusLine.endWithoutPass();
         return new Heartbeat(text -> System.err.println("pagetwin: " + work + ": " + text));
     }

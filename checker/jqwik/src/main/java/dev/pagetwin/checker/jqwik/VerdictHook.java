@@ -109,11 +109,13 @@ public final class VerdictHook implements AroundPropertyHook {
         if (parameters.length != 1) {
             return parameters.length == 0;
         }
-        return parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]);
+        return parameters[0].getType() == ActionChain.class
+                || TestMethods.takesMemoryChain(test)
+                || TestMethods.isSeed(parameters[0]);
     }
 
     private static boolean printsOwnVerdict(Method test) {
-        if (test.isAnnotationPresent(TestMethods.OwnChains.class)) {
+        if (TestMethods.takesMemoryChain(test)) {
             return true;
         }
         if (RunsLitmusTests.class.isAssignableFrom(test.getDeclaringClass())) {

@@ -45,8 +45,10 @@ public final class Jqwik {
      * @param message the part of that which a build tool repeats in its summary
      * @param report all that jqwik has reported
      * @param printed the test's standard output
+     * @param error the failure itself, or null
      */
-    public record Result(boolean skipped, String failure, String message, String report, String printed) {}
+    public record Result(
+            boolean skipped, String failure, String message, String report, String printed, Throwable error) {}
 
     /** Runs the method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
@@ -81,7 +83,8 @@ public final class Jqwik {
                 results.get(0).getThrowable().map(Jqwik::text).orElse(null),
                 results.get(0).getThrowable().map(Throwable::getMessage).orElse(null),
                 report.toString(),
-                printed);
+                printed,
+                results.get(0).getThrowable().orElse(null));
     }
 
     /** Runs all tests of a class, and returns the messages with which they or the whole run have failed. */

@@ -1,17 +1,21 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.jqwik.memory.MemoryContract;
-import dev.pagetwin.checker.jqwik.memory.SideBySide;
+import dev.pagetwin.checker.memory.CallTimer;
+import dev.pagetwin.checker.memory.Chain;
+import dev.pagetwin.checker.memory.Chains;
+import dev.pagetwin.checker.memory.MemoryJudge;
+import dev.pagetwin.checker.memory.MemoryMismatch;
+import dev.pagetwin.checker.memory.MemoryTally;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.impl.manager.Manager;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import net.jqwik.api.RandomGenerator;
-import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.sessions.JqwikSession;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The manager, judged by the chains of {@link MemoryContract} alone. */
+/** The manager, judged by the chains of {@code MemoryContract} alone. */
 final class ManagerTarget implements MutationTarget {
     private static final int CHAINS_OF_MACHINE = 60;
 
@@ -39,23 +43,26 @@ final class ManagerTarget implements MutationTarget {
     }
 
     private static Group group(String name, Config config) {
-        MemoryContract contract = () -> new Manager(config);
-        RandomGenerator<ActionChain<SideBySide>> chains =
-                contract.memoryChains().generator(CHAINS_OF_MACHINE);
+        List<Chain> chains = new ArrayList<>();
+        JqwikSession.run(() -> {
+            RandomGenerator<Chain> generator = Chains.all().generator(CHAINS_OF_MACHINE);
+            for (int seed = 0; seed < CHAINS_OF_MACHINE; seed++) {
+                chains.add(generator.next(RandomNumbers.of(seed)).value());
+            }
+        });
         return new Group(
                 name,
-                IntStream.range(0, CHAINS_OF_MACHINE)
-                        .<Test>mapToObj(seed -> () -> findFailure(chains, seed))
+                chains.stream()
+                        .<Test>map(chain -> () -> findFailure(config, chain))
                         .toList());
     }
 
-    private static @Nullable String findFailure(RandomGenerator<ActionChain<SideBySide>> chains, int seed) {
-        ActionChain<SideBySide> chain = chains.next(RandomNumbers.of(seed)).value();
+    private static @Nullable String findFailure(Config config, Chain chain) {
         try {
-            chain.run().finish();
+            MemoryJudge.run(() -> new Manager(config), chain, new MemoryTally(), new CallTimer());
             return null;
-        } catch (AssertionError _) {
-            return "action " + chain.transformations().size();
+        } catch (MemoryMismatch mismatch) {
+            return "call " + mismatch.calls().size();
         }
     }
 }

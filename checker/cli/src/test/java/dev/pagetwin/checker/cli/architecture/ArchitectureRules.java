@@ -40,7 +40,7 @@ public abstract class ArchitectureRules {
 
     /** The modules of the first program, below {@link #CHECKER}. */
     protected static final List<String> MODULES =
-            List.of("common", "model", "design", "jqwik", "reviews", "cli", "spark", "bench");
+            List.of("common", "memory", "model", "design", "jqwik", "reviews", "cli", "spark", "bench");
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
 

@@ -82,7 +82,26 @@ class ArchitectureTest extends ArchitectureRules {
                 .resideInAPackage("dev.pagetwin.impl..")
                 .should()
                 .dependOnClassesThat()
-                .haveNameMatching(".*[.]MemorySpecification.*")
+                .haveNameMatching(".*[.](MemorySpecification|LinuxOutcomes).*")
+                .check(CLASSES);
+    }
+
+    /** So a command can run it as well as a test. */
+    @Test
+    void thePropertyOfMemoryNeedsOnlyItsSpecificationAndArbitraries() {
+        classes()
+                .that()
+                .resideInAPackage("dev.pagetwin.checker.memory")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.pagetwin.checker.memory",
+                        "dev.pagetwin.spec.id",
+                        "dev.pagetwin.spec.memory",
+                        "net.jqwik.api",
+                        "net.jqwik.api.arbitraries",
+                        "org.checkerframework..",
+                        "java..")
                 .check(CLASSES);
     }
 

@@ -1,13 +1,8 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.inspect.copy.FieldCopier;
-import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
-import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
-import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
-import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
@@ -23,9 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
@@ -42,8 +35,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     private final @Nullable DesignHooks builtInStore;
 
     private final DesignLocks locks;
-    private final LeakRule leakRule;
-    private final @Nullable StaleTags staleTags;
+    final LeakRule leakRule;
     private final QueryWatch watch;
 
     /** Null unless a leftover counts as a leak, in the search for a run that shows one. */
@@ -65,11 +57,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         this.services = services;
         this.builtInStore = design instanceof ArchHooks ? null : kernel.designState();
         this.locks = new DesignLocks(design, inspector.userClasses);
-        this.leakRule = new LeakRule(design, inspector.fields);
+        this.leakRule = new LeakRule(kernel, design, inspector.fields, inspector.canShowStaleTags, watch);
         this.watch = watch;
-        this.staleTags = inspector.canShowStaleTags && design instanceof ArchHooks store
-                ? new StaleTags(store, kernel.geometry(), watch)
-                : null;
         this.atBoot = failsOnLeftovers ? FieldSnapshot.take(design) : null;
     }
 
@@ -80,21 +69,6 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public JavaLocks lockGuard() {
         return locks.tracker();
-    }
-
-    /**
-     * As in kmemleak, a buffer is lost if no field leads to it. It may be inside an object that reflection cannot
-     * search, so such a design gets the benefit of the doubt while a page is swapped out or migrating.
-     */
-    boolean hasLostAnyBuffer(Set<byte[]> buffers) {
-        Set<Object> reachable = ObjectGraph.identitySet();
-        ReflectedClasses.fields(design.getClass()).forEach(field -> ObjectGraph.walk(design, field, reachable::add));
-        if (reachable.containsAll(buffers)) {
-            return false;
-        }
-        boolean mayBeHidden = kernel.tagAccess().buffers().mayNeedSavedTags()
-                && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
-        return !mayBeHidden;
     }
 
     @Override
@@ -108,37 +82,13 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (builtInStore != null) {
             builtInStore.leakedTags(report);
         }
-        boolean isEmpty = kernel.isEmpty();
-        // Tags that are saved by slot are stale once swap is empty, which shows a leak at the step that causes it.
-        if (isEmpty
-                || staleTags != null
-                        && staleTags.areBySlot()
-                        && !kernel.tagAccess().buffers().mayNeedSavedTags()) {
-            List<Field> leftovers = leakRule.leftovers();
-            String leak = leftovers.size() == 1 ? findStaleTags(leftovers.getFirst()) : null;
-            if (leak != null) {
-                report.accept(leak);
-            } else if (isEmpty) {
-                record(leftovers, report);
-            }
-        }
-    }
-
-    private void record(List<Field> leftovers, Consumer<String> report) {
-        leftovers.removeAll(inspector.fields.ownLeakCheck());
-        for (Field leftover : leftovers) {
+        for (Field leftover : leakRule.check(report)) {
             if (atBoot == null) {
                 inspector.fieldsWithLeftovers().add(leftover.getName());
             } else if (inspector.fieldsWithLeftovers().contains(leftover.getName())) {
                 report.accept(leakRule.describe(leftover, atBoot));
             }
         }
-    }
-
-    private @Nullable String findStaleTags(Field leftover) {
-        boolean canBeShown = leakRule.wasEmptyAtBoot(leftover)
-                && !inspector.fields.readByLeakCheck().contains(leftover);
-        return canBeShown && staleTags != null ? staleTags.findIn(leftover) : null;
     }
 
     @Override
@@ -214,56 +164,5 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
                     inspector::refuse);
         }
         return snapshots;
-    }
-
-    /**
-     * When no slot and no frame is in use, each field of the design has its value at boot. A field that differs is a
-     * leftover. It is a leak only if {@link StaleTags} can show that, since a pool, a cache and a statistic differ too.
-     */
-    private static final class LeakRule {
-        private final DesignHooks design;
-        private final DesignFields fields;
-        private final long[] atBoot;
-
-        LeakRule(DesignHooks design, DesignFields fields) {
-            this.design = design;
-            this.fields = fields;
-            this.atBoot = fields.state().stream()
-                    .mapToLong(field -> contents(design, field).value())
-                    .toArray();
-        }
-
-        List<Field> leftovers() {
-            List<Field> leftovers = new ArrayList<>();
-            for (int i = 0; i < atBoot.length; i++) {
-                ObjectHash now = contents(design, fields.state().get(i));
-                if (now.value() != atBoot[i] || now.unreadable() != null) {
-                    leftovers.add(fields.state().get(i));
-                }
-            }
-            return leftovers;
-        }
-
-        boolean wasEmptyAtBoot(Field field) {
-            return atBoot[fields.state().indexOf(field)] == 0;
-        }
-
-        String describe(Field leftover, FieldSnapshot boot) {
-            String name = leftover.getName();
-            Class<?> unreadable = contents(design, leftover).unreadable();
-            if (unreadable != null) {
-                return name + ": holds a " + unreadable.getName() + ", which pagetwin cannot look into";
-            }
-            Pattern withinField = Pattern.compile(Pattern.quote(name) + "([.\\[{].*)?");
-            List<String> changes = FieldSnapshot.take(design).changesSince(boot).stream()
-                    .filter(change -> withinField.matcher(change.field()).matches())
-                    .map(change -> change.field() + ": " + change.before() + " -> " + change.after())
-                    .toList();
-            return changes.isEmpty() ? name + ": has other contents" : Phrases.first(3, changes);
-        }
-
-        private static ObjectHash contents(Object design, Field field) {
-            return ObjectHash.ofContents(ReflectedClasses.read(field, design), design);
-        }
     }
 }

@@ -102,7 +102,7 @@ public final class Inspector {
                 design instanceof PageTableHooks ? watch : QueryWatch.NONE);
         InspectedDesign inspected = new InspectedDesign(this, kernel, design, services, watch, failsOnLeftovers);
         kernel.setDesignState(inspected);
-        kernel.tagAccess().buffers().findLostBuffersBy(inspected::hasLostAnyBuffer);
+        kernel.tagAccess().buffers().findLostBuffersBy(inspected.leakRule::hasLostAnyBuffer);
         // To simulate a race, the kernel shows a hook stale page flags until the hook takes a lock. The kernel cannot
         // see the design's own Java locks, so it watches for a change of this hash.
         kernel.tagAccess().staleFlags().watch(() -> LockStateHash.hash(design, userClasses));

@@ -82,7 +82,10 @@ final class StaleTags {
             return true;
         }
         if (FieldPaths.isTable(object) || object instanceof List) {
-            isPlainTable &= !ReflectedClasses.isUserClass(object.getClass());
+            // Inside the manager, a design has the loader of its test.
+            boolean isBesideDesign =
+                    object.getClass().getProtectionDomain() == design.getClass().getProtectionDomain();
+            isPlainTable &= !ReflectedClasses.isUserClass(object.getClass()) && !isBesideDesign;
             return true;
         }
         if (!ObjectGraph.isEmptyPlaceholder(object)) {

@@ -1,17 +1,24 @@
 package dev.pagetwin.checker.jqwik.memory;
 
-import dev.pagetwin.checker.jqwik.TestMethods.OwnChains;
+import dev.pagetwin.checker.memory.Chain;
+import dev.pagetwin.checker.memory.Chains;
+import dev.pagetwin.checker.memory.ContpteBlock;
+import dev.pagetwin.checker.memory.MemoryCall.Pattern;
+import dev.pagetwin.checker.memory.MemoryCall.Pointer;
+import dev.pagetwin.checker.memory.MemoryCall.Read;
+import dev.pagetwin.checker.memory.MemoryCall.Unit;
+import dev.pagetwin.checker.memory.MemoryCall.Write;
 import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.MemorySpecification;
 import java.time.Duration;
 import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
-import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
@@ -34,26 +41,27 @@ public interface MemoryContract {
     /** A new instance, which shares no state with earlier ones. Each chain boots one, and closes it. */
     Memory boot();
 
-    /** The wall-clock time after which a chain counts as an endless loop: by default a minute. */
+    /** The wall-clock time after which one call counts as an endless loop: by default a minute. */
     default Duration timeLimit() {
         return Duration.ofMinutes(1);
     }
 
-    /** The property. jqwik does not shrink it, since one action can be dozens of calls: {@code CallShrinker} does. */
+    /** The property. Its hook shrinks the calls of a chain, where jqwik could shrink only what they are drawn from. */
     @API(status = API.Status.INTERNAL, since = "5.0")
-    @Property(shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.PREVIOUS_SEED)
-    @OwnChains
-    @AddLifecycleHook(MemoryReport.class)
-    default void followsTheSpecification(@ForAll("memoryChains") ActionChain<SideBySide> chain) {
-        TimedRun run = new TimedRun(timeLimit());
-        MemoryReport.count(run.await(() -> chain.peek(run::adopt).run().finish()));
+    @Property(
+            shrinking = ShrinkingMode.OFF,
+            edgeCases = EdgeCasesMode.NONE,
+            afterFailure = AfterFailureMode.PREVIOUS_SEED)
+    @AddLifecycleHook(MemoryHook.class)
+    default void followsTheSpecification(@ForAll("memoryChains") Chain chain) {
+        MemoryRun.current().judge(this::boot, chain);
     }
 
     /** The chains of the property. */
     @API(status = API.Status.INTERNAL, since = "5.0")
     @Provide
-    default Arbitrary<ActionChain<SideBySide>> memoryChains() {
-        return MemoryActions.chains(() -> new SideBySide(boot()));
+    default Arbitrary<Chain> memoryChains() {
+        return Chains.all();
     }
 
     /**
@@ -90,9 +98,41 @@ public interface MemoryContract {
      * @throws AssertionError if the block is broken
      */
     static void expectWholeBlock(Memory memory, int pid, int page) {
-        SideBySide.Block block = SideBySide.Block.read(memory, pid, page);
+        ContpteBlock block = ContpteBlock.read(memory, pid, page);
         if (!block.isWhole()) {
             throw new AssertionError("expected a whole contpte block, found " + block);
         }
+    }
+
+    /** Returns a new array that {@link Memory#loadRange} has filled. */
+    static byte[] loadRange(Memory memory, int pid, long pointer, int length) {
+        return new Read(Unit.BYTE, Pointer.of(pid, pointer), length).from(memory);
+    }
+
+    /** Returns a new array that {@link Memory#ldgRange} has filled. */
+    static byte[] ldgRange(Memory memory, int pid, long pointer, int length) {
+        return new Read(Unit.TAG, Pointer.of(pid, pointer), length).from(memory);
+    }
+
+    /** {@link Memory#storeRange} of pseudo-random bytes, each {@code run} times. The seed 0 gives zeros. */
+    static void storeRange(Memory memory, int pid, long pointer, int length, int seed, int run) {
+        new Write(Unit.BYTE, Pointer.of(pid, pointer), length, new Pattern(seed, run)).to(memory);
+    }
+
+    /** {@link Memory#stgRange} of the bytes that {@link #storeRange} writes. */
+    static void stgRange(Memory memory, int pid, long pointer, int length, int seed, int run) {
+        new Write(Unit.TAG, Pointer.of(pid, pointer), length, new Pattern(seed, run)).to(memory);
+    }
+
+    /**
+     * Lets {@link Memory#inUse} of pagetwin's manager also count the saved tags that its design has leaked, by the rule
+     * of {@code pagetwin check}. The property does so by itself.
+     *
+     * @param memory one that has just booted
+     * @return the same instance
+     */
+    static Memory withLeakRule(Memory memory) {
+        DesignInManager.addLeakRule(memory, _ -> {});
+        return memory;
     }
 }

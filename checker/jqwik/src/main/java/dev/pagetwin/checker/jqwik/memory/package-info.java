@@ -1,6 +1,5 @@
 /**
- * One jqwik property for any {@link dev.pagetwin.spec.memory.Memory}. Read {@code MemoryContract}, which states it,
- * {@code MemoryActions}, which draws the calls, and {@code SideBySide}, which judges them. The other classes print,
- * shrink and time the calls.
+ * One jqwik property for any {@link dev.pagetwin.spec.memory.Memory}. {@code MemoryContract} states it, and the other
+ * classes fit {@code dev.pagetwin.checker.memory} into jqwik's life cycle.
  */
 package dev.pagetwin.checker.jqwik.memory;

@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.spec.memory.Memory;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.tools.ToolProvider;
 
 /** Runs {@link MemoryContract} on jqwik's engine, as a user's build would. */
 final class Contracts {
@@ -59,5 +64,31 @@ final class Contracts {
                 .filter(line -> line.startsWith("    "))
                 .map(String::strip)
                 .toList();
+    }
+
+    /** The printed Java of a failure, as a user would paste it. */
+    @SuppressWarnings("unchecked")
+    static Consumer<Memory> compile(String message, Path temp) throws Exception {
+        Path source =
+                Files.writeString(temp.resolve("Pasted.java"), """
+                import dev.pagetwin.checker.jqwik.memory.MemoryContract;
+                import dev.pagetwin.spec.id.Prot;
+                import dev.pagetwin.spec.memory.Memory;
+                public class Pasted implements java.util.function.Consumer<Memory> {
+                    Memory given;
+                    Memory boot() { return given; }
+                    public void accept(Memory instance) { given = instance; %s
+                    }
+                }
+                """.formatted(message.substring(message.indexOf('\n'))));
+        String classpath = System.getProperty("java.class.path");
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(null, null, null, "-proc:none", "-cp", classpath, source.toString()))
+                .isZero();
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {temp.toUri().toURL()}, Contracts.class.getClassLoader())) {
+            return (Consumer<Memory>)
+                    loader.loadClass("Pasted").getConstructor().newInstance();
+        }
     }
 }

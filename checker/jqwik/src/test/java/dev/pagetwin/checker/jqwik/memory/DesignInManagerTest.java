@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.jqwik.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.jqwik.Jqwik;
+import dev.pagetwin.checker.memory.CallShrinker;
+import dev.pagetwin.checker.memory.CallTimer;
+import dev.pagetwin.checker.memory.Chain;
+import dev.pagetwin.checker.memory.MemoryCall;
+import dev.pagetwin.checker.memory.MemoryCall.Pointer;
+import dev.pagetwin.checker.memory.MemoryJudge;
+import dev.pagetwin.checker.memory.MemoryMismatch;
+import dev.pagetwin.checker.memory.MemoryTally;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.manager.Manager;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.Memory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import net.jqwik.api.sessions.JqwikSession;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import outside.SavedBySlot.Correct;
+import outside.SavedBySlot.Counting;
+import outside.SavedBySlot.Forgetful;
+import outside.SavedBySlot.Leaking;
+
+/** A user's design of saved tags, inside the manager. */
+@Tag("slow")
+class DesignInManagerTest {
+    @TempDir
+    private Path temp;
+
+    private static Supplier<Memory> managerWith(Supplier<ArchHooks> design) {
+        return () -> new Manager(ManagerPropertyTest.SMALL, design.get());
+    }
+
+    @Test
+    void aLeakFailsAsInCheck() throws Exception {
+        Jqwik.Result result = Contracts.run(managerWith(Leaking::new), 1, 20, temp);
+
+        assertThat(result.message()).startsWith("memory leaks.");
+        Consumer<Memory> pasted = Contracts.compile(result.message(), temp);
+        assertThatThrownBy(() -> pasted.accept(managerWith(Leaking::new).get())).hasMessage("expected 0, found 1");
+        pasted.accept(managerWith(Correct::new).get());
+    }
+
+    @Test
+    void aFieldThatCannotBeJudgedIsNamed() {
+        assertThat(Contracts.run(managerWith(Counting::new), 1, 20, temp).printed())
+                .contains("PASS", "leaks in the design's field frees");
+        assertThat(Contracts.run(managerWith(Correct::new), 1, 20, temp).printed())
+                .contains("PASS", "checked for leaks")
+                .doesNotContain("leaks in the design");
+    }
+
+    @Test
+    void onePageOutReplacesTheStoresThatFillRam() {
+        CallShrinker.Replay replay = chain -> failureOf(managerWith(Forgetful::new), chain);
+        List<MemoryCall> calls = new ArrayList<>();
+        calls.add(new MemoryCall.Mmap(new MemoryCall.Range(0, 0, 40), Prot.RW, /* tagged= */ true));
+        calls.add(new MemoryCall.Stg(new Pointer(0, 0, 0, 7, 0)));
+        for (int page = 1; page < 40; page++) {
+            calls.add(new MemoryCall.Store(new Pointer(0, page, 0), 1));
+        }
+        calls.add(new MemoryCall.Ldg(new Pointer(0, 0, 0)));
+        MemoryMismatch underPressure = replay.failureOf(_ -> calls);
+
+        JqwikSession.run(() -> assertThat(
+                        CallShrinker.shrink(underPressure, replay, _ -> {}).calls())
+                .map(MemoryCall::name)
+                .containsExactly("mmap", "stg", "pageOut", "ldg"));
+    }
+
+    private static MemoryMismatch failureOf(Supplier<Memory> boot, Chain chain) {
+        try {
+            MemoryJudge.run(boot, chain, new MemoryTally(), new CallTimer());
+            return null;
+        } catch (MemoryMismatch mismatch) {
+            return mismatch;
+        }
+    }
+}

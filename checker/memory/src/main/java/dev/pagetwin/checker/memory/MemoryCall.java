@@ -1,0 +1,257 @@
+package dev.pagetwin.checker.memory;
+
+import static dev.pagetwin.spec.memory.Memory.GRANULE;
+import static dev.pagetwin.spec.memory.Memory.PAGE;
+
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.Memory;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.function.IntUnaryOperator;
+import java.util.function.UnaryOperator;
+
+/** A call of a method of {@link Memory}. It need not be valid. */
+public sealed interface MemoryCall {
+    sealed interface OnRange extends MemoryCall {
+        Range range();
+    }
+
+    sealed interface Access extends MemoryCall {
+        Pointer pointer();
+    }
+
+    record Mmap(Range range, Prot prot, boolean tagged) implements OnRange {}
+
+    record Munmap(Range range) implements OnRange {}
+
+    record Mprotect(Range range, Prot prot, boolean tagged) implements OnRange {}
+
+    record Mremap(Range range, int to, int newPages) implements OnRange {
+        public Range target() {
+            return new Range(range.pid, to, newPages);
+        }
+    }
+
+    record DontNeed(Range range) implements OnRange {}
+
+    record PageOut(Range range) implements OnRange {}
+
+    record Fork(int pid, int child) implements MemoryCall {}
+
+    record Exit(int pid) implements MemoryCall {}
+
+    record Swapon() implements MemoryCall {}
+
+    record Swapoff() implements MemoryCall {}
+
+    record Load(Pointer pointer) implements Access {}
+
+    /** @param value cast to a byte */
+    record Store(Pointer pointer, int value) implements Access {}
+
+    record Ldg(Pointer pointer) implements Access {}
+
+    record Stg(Pointer pointer) implements Access {}
+
+    /** {@code loadRange} or {@code ldgRange}. */
+    record Read(Unit unit, Pointer pointer, int length) implements Access {
+        /** The array is not zeroed, as a real caller's need not be. */
+        public byte[] from(Memory memory) {
+            byte[] values = new byte[length];
+            Arrays.fill(values, (byte) 0x5a);
+            switch (unit) {
+                case BYTE -> memory.loadRange(pointer.pid, pointer.value(), values);
+                case TAG -> memory.ldgRange(pointer.pid, pointer.value(), values);
+            }
+            return values;
+        }
+    }
+
+    /** {@code storeRange} or {@code stgRange}. */
+    record Write(Unit unit, Pointer pointer, int length, Pattern pattern) implements Access {
+        /** Overwrites the array afterwards, as a real caller may. */
+        public void to(Memory memory) {
+            byte[] values = pattern.values(length);
+            switch (unit) {
+                case BYTE -> memory.storeRange(pointer.pid, pointer.value(), values);
+                case TAG -> memory.stgRange(pointer.pid, pointer.value(), values);
+            }
+            Arrays.fill(values, (byte) 0);
+        }
+    }
+
+    /** What an element of a range's array is. */
+    enum Unit {
+        BYTE(1),
+        TAG(GRANULE);
+
+        final int bytes;
+
+        Unit(int bytes) {
+            this.bytes = bytes;
+        }
+
+        int inAPage() {
+            return PAGE / bytes;
+        }
+    }
+
+    record Range(int pid, int page, int pages) {
+        /** The page behind the last. */
+        long end() {
+            return (long) page + pages;
+        }
+
+        boolean contains(long number) {
+            return page <= number && number < end();
+        }
+
+        Range in(int otherPid) {
+            return new Range(otherPid, page, pages);
+        }
+    }
+
+    /** @param highBits bits beyond every page number, or above the tag */
+    record Pointer(int pid, int page, int offset, int tag, long highBits) {
+        public Pointer(int pid, int page, int offset) {
+            this(pid, page, offset, /* tag= */ 0, /* highBits= */ 0);
+        }
+
+        /** The inverse of {@link #value}. */
+        public static Pointer of(int pid, long value) {
+            int page = (int) (Memory.address(value) / PAGE) & Integer.MAX_VALUE;
+            int offset = (int) value & PAGE - 1;
+            int tag = Memory.tag(value);
+            return new Pointer(pid, page, offset, tag, value ^ Memory.pointer(page, offset, tag));
+        }
+
+        public long value() {
+            return Memory.pointer(page, offset, tag) | highBits;
+        }
+
+        /** Stops at the first and the last page that an int can name. */
+        Pointer plus(long bytes) {
+            long address = Math.max(0, (long) page * PAGE + offset + bytes);
+            int newPage = Math.clamp(address / PAGE, 0, Integer.MAX_VALUE);
+            return new Pointer(pid, newPage, (int) (address % PAGE), tag, highBits);
+        }
+
+        Pointer withTag(int newTag) {
+            return new Pointer(pid, page, offset, newTag, highBits);
+        }
+
+        Pointer withHighBits(long bits) {
+            return new Pointer(pid, page, offset, tag, bits);
+        }
+    }
+
+    /**
+     * Pseudo-random bytes, which serve as tags too. The seed 0 gives zeros. Any other gives no zero byte and no zero
+     * tag, so that each loss shows.
+     *
+     * @param run how often each value is repeated
+     */
+    record Pattern(int seed, int run) {
+        byte[] values(int length) {
+            byte[] values = new byte[length];
+            SplittableRandom random = new SplittableRandom(seed);
+            for (int i = 0; seed != 0 && i < length; i++) {
+                values[i] = i % run == 0 ? (byte) (random.nextInt(16) << 4 | random.nextInt(1, 16)) : values[i - 1];
+            }
+            return values;
+        }
+    }
+
+    /** Makes the call. Any exception but a refusal passes through. */
+    default Answer answerOf(Memory memory) {
+        try {
+            switch (this) {
+                case Mmap(Range r, Prot prot, boolean tagged) -> memory.mmap(r.pid, r.page, r.pages, prot, tagged);
+                case Munmap(Range r) -> memory.munmap(r.pid, r.page, r.pages);
+                case Mprotect(Range r, Prot prot, boolean tagged) ->
+                    memory.mprotect(r.pid, r.page, r.pages, prot, tagged);
+                case Mremap(Range r, int to, int newPages) -> memory.mremap(r.pid, r.page, r.pages, to, newPages);
+                case DontNeed(Range r) -> memory.dontNeed(r.pid, r.page, r.pages);
+                case PageOut(Range r) -> memory.pageOut(r.pid, r.page, r.pages);
+                case Fork(int pid, int child) -> memory.fork(pid, child);
+                case Exit(int pid) -> memory.exit(pid);
+                case Swapon() -> memory.swapon();
+                case Swapoff() -> memory.swapoff();
+                case Store(Pointer p, int value) -> memory.store(p.pid, p.value(), (byte) value);
+                case Stg(Pointer p) -> memory.stg(p.pid, p.value());
+                case Write write -> write.to(memory);
+                case Load(Pointer p) -> {
+                    return new Answer.Value(memory.load(p.pid, p.value()));
+                }
+                case Ldg(Pointer p) -> {
+                    return new Answer.Value(memory.ldg(p.pid, p.value()));
+                }
+                case Read read -> {
+                    return new Answer.Contents(ByteBuffer.wrap(read.from(memory)));
+                }
+            }
+            return Answer.DONE;
+        } catch (Memory.Refused refused) {
+            return new Answer.Refusal(refused.reason());
+        }
+    }
+
+    /** The name of the method. */
+    default String name() {
+        return switch (this) {
+            case Mmap _ -> "mmap";
+            case Munmap _ -> "munmap";
+            case Mprotect _ -> "mprotect";
+            case Mremap _ -> "mremap";
+            case DontNeed _ -> "dontNeed";
+            case PageOut _ -> "pageOut";
+            case Fork _ -> "fork";
+            case Exit _ -> "exit";
+            case Swapon _ -> "swapon";
+            case Swapoff _ -> "swapoff";
+            case Load _ -> "load";
+            case Store _ -> "store";
+            case Ldg _ -> "ldg";
+            case Stg _ -> "stg";
+            case Read read -> read.unit == Unit.BYTE ? "loadRange" : "ldgRange";
+            case Write write -> write.unit == Unit.BYTE ? "storeRange" : "stgRange";
+        };
+    }
+
+    /** The same call with other ranges and pointers. A process alone is passed as a pointer to its page 0. */
+    default MemoryCall map(UnaryOperator<Range> ranges, UnaryOperator<Pointer> pointers) {
+        IntUnaryOperator pids = pid -> pointers.apply(new Pointer(pid, 0, 0)).pid;
+        return switch (this) {
+            case Mmap(Range range, Prot prot, boolean tagged) -> new Mmap(ranges.apply(range), prot, tagged);
+            case Munmap(Range range) -> new Munmap(ranges.apply(range));
+            case Mprotect(Range range, Prot prot, boolean tagged) -> new Mprotect(ranges.apply(range), prot, tagged);
+            case Mremap mremap -> {
+                Range target = ranges.apply(mremap.target());
+                yield new Mremap(ranges.apply(mremap.range), target.page, target.pages);
+            }
+            case DontNeed(Range range) -> new DontNeed(ranges.apply(range));
+            case PageOut(Range range) -> new PageOut(ranges.apply(range));
+            case Fork(int pid, int child) -> new Fork(pids.applyAsInt(pid), pids.applyAsInt(child));
+            case Exit(int pid) -> new Exit(pids.applyAsInt(pid));
+            case Swapon(), Swapoff() -> this;
+            case Load(Pointer pointer) -> new Load(pointers.apply(pointer));
+            case Store(Pointer pointer, int value) -> new Store(pointers.apply(pointer), value);
+            case Ldg(Pointer pointer) -> new Ldg(pointers.apply(pointer));
+            case Stg(Pointer pointer) -> new Stg(pointers.apply(pointer));
+            case Read(Unit unit, Pointer pointer, int length) -> new Read(unit, pointers.apply(pointer), length);
+            case Write(Unit unit, Pointer pointer, int length, Pattern pattern) ->
+                new Write(unit, pointers.apply(pointer), length, pattern);
+        };
+    }
+
+    default MemoryCall mapPointer(UnaryOperator<Pointer> change) {
+        return this instanceof Access ? map(UnaryOperator.identity(), change) : this;
+    }
+
+    default MemoryCall mapPids(IntUnaryOperator change) {
+        return map(
+                range -> range.in(change.applyAsInt(range.pid)),
+                p -> new Pointer(change.applyAsInt(p.pid), p.page, p.offset, p.tag, p.highBits));
+    }
+}
