@@ -114,7 +114,8 @@ public interface Memory extends AutoCloseable {
 
     /**
      * Reads {@code bytes.length} bytes, which may span pages. Like {@code process_vm_readv}, it checks no tag. Refused
-     * with {@code SEGV} unless all of them are readable, and {@code bytes} is then undefined.
+     * with {@code SEGV} unless all of them are readable, and {@code bytes} is then undefined. An empty array does
+     * nothing, in each of the four methods on ranges.
      */
     default void loadRange(int pid, long pointer, byte[] bytes) {
         forEachByte(pid, pointer, bytes.length, (matching, i) -> bytes[i] = load(pid, matching));

@@ -34,7 +34,7 @@ final class AllowedStates {
         states = List.of(new State(new MemorySpecification(limits), EnumSet.noneOf(Rule.class)));
     }
 
-    /** Keeps the states that allow the answer. Returns nothing if one does, and otherwise the answers that are right. */
+    /** Keeps the states that allow the answer. If none does, returns the answers that are right. */
     List<Answer> follow(MemoryCall call, Answer found) {
         List<State> plain = new ArrayList<>();
         List<State> likeLinux = new ArrayList<>();

@@ -39,6 +39,9 @@ final class Journey {
     /** A RAM of more pages is not filled. */
     private static final int FILLED_RAM = 4096;
 
+    /** In pages: one more than a huge page has. */
+    private static final int LONGEST_ARRAY = 513;
+
     /** The ways to move a page's contents about, or to change how it is mapped. None may lose them. */
     enum Stage {
         FORK,
@@ -89,10 +92,9 @@ final class Journey {
             chosen.addAll(List.of(size, size - 1, toBoundary, toBoundary - 1, range.pages() - size));
         }
         // A copy of each mark must fit too, or reads would be refused.
-        long room = Math.min(draft.limits.ram(), 1 << 16) + Math.min(draft.limits.swap(), 1 << 16);
         marks = chosen.stream()
                 .filter(index -> index >= 0 && index < range.pages())
-                .limit(isDense ? Math.max(4, room) : Math.max(4, room / 3))
+                .limit(isDense ? Math.max(4, room()) : Math.max(4, room() / 3))
                 .sorted()
                 .toList();
         mapAnew();
@@ -128,6 +130,23 @@ final class Journey {
 
     void readFilled(boolean readsBytes) {
         units(readsBytes).forEach(unit -> draft.add(new Read(unit, startOfFilled(), filled.pages() * unit.inAPage())));
+    }
+
+    /** One array for the whole range, where that takes one call and fits in RAM and swap. */
+    void copyAtOnce(Pattern pattern) {
+        if (draft.traits.copiesRanges() && range.pages() <= Math.min(LONGEST_ARRAY, room())) {
+            mapAnew();
+            filled = new Range(0, 0, range.pages());
+            units(/* withBytes= */ true)
+                    .forEach(unit ->
+                            draft.add(new Write(unit, startOfFilled(), range.pages() * unit.inAPage(), pattern)));
+            readFilled(/* readsBytes= */ true);
+            look(range.pid());
+        }
+    }
+
+    private long room() {
+        return Math.min(draft.limits.ram(), 1 << 16) + Math.min(draft.limits.swap(), 1 << 16);
     }
 
     private Pointer startOfFilled() {

@@ -62,12 +62,15 @@ record Journeys(
             // The longest ranges would take most of the time.
             int power = 1 + number % (round < 3 ? powers : Math.min(powers, DENSE_POWER));
             int excess = List.of(1, 0, pick.below(1 << power), -1).get(round % 4);
-            Journey journey = start(traits, (1 << power) + excess, isTagged);
+            // A small machine has rounds to spare, for each short length.
+            boolean takesAnyLength = round >= 4 && powers <= 8 && number < 4 * powers + 64;
+            Journey journey = start(traits, takesAnyLength ? 1 + number % 64 : (1 << power) + excess, isTagged);
             // Without this shift, a length would always be dense, or never.
             boolean isDense = power <= DENSE_POWER && (round + round / 4 + power) % (power > 7 ? 3 : 2) == 0;
             journey.mark(isDense);
             journey.take(stages, choices);
             journey.discardInEachWay(choices);
+            journey.copyAtOnce(pattern);
             return journey.end();
         };
     }

@@ -45,7 +45,9 @@ public final class MemoryJudge {
         Memory memory = timer.time(boot, limit -> hangOf("boot()", limit));
         // Unlike finally, a resource that throws does not hide the chain's failure.
         try (Closer _ = () -> timer.time(() -> close(memory), limit -> hangOf("close()", limit))) {
-            MemoryTraits traits = timer.time(() -> MemoryTraits.of(memory), limit -> hangOf("a query", limit));
+            MemoryTraits traits = timer.time(
+                    () -> MemoryTraits.of(memory),
+                    limit -> hangOf("limits(), lacks(), contPtes() or inUse(), right after boot(),", limit));
             new MemoryJudge(memory, traits, tally, timer).judge(chain.callsFor(traits));
         }
     }

@@ -65,11 +65,18 @@ public final class MemoryMismatch extends AssertionError {
         return evidence;
     }
 
-    /** A wrong byte may turn into a wrong refusal as the calls shrink, but not into a leak or an exception. */
+    /** One wrong access may turn into another as the calls shrink, but not into a wrong system call or a leak. */
     boolean isLike(MemoryMismatch other) {
-        return evidence instanceof Evidence.WrongAnswer
-                ? other.evidence instanceof Evidence.WrongAnswer
-                : evidence.getClass() == other.evidence.getClass() && classOfCause() == other.classOfCause();
+        if (evidence.getClass() != other.evidence.getClass() || classOfCause() != other.classOfCause()) {
+            return false;
+        }
+        return !(evidence instanceof Evidence.WrongAnswer) || kindOfLastCall() == other.kindOfLastCall();
+    }
+
+    private Class<?> kindOfLastCall() {
+        return calls.getLast() instanceof MemoryCall.Access
+                ? MemoryCall.Access.class
+                : calls.getLast().getClass();
     }
 
     private Class<?> classOfCause() {

@@ -3,11 +3,13 @@ package dev.pagetwin.checker.memory;
 import dev.pagetwin.checker.memory.MemoryCall.Access;
 import dev.pagetwin.checker.memory.MemoryCall.Fork;
 import dev.pagetwin.checker.memory.MemoryCall.Load;
-import dev.pagetwin.checker.memory.MemoryCall.OnRange;
+import dev.pagetwin.checker.memory.MemoryCall.Mmap;
 import dev.pagetwin.checker.memory.MemoryCall.Pointer;
+import dev.pagetwin.checker.memory.MemoryCall.Range;
 import dev.pagetwin.checker.memory.MemoryCall.Read;
 import dev.pagetwin.checker.memory.MemoryCall.Store;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.memory.LinuxOutcomes.Rule;
 import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.Memory.Feature;
@@ -39,7 +41,8 @@ public final class MemoryTally {
     private int chainsUnderPressure;
     private int chainsCutShort;
     private long calls;
-    private int longestRange;
+    private int longestMapping;
+    private int longestArray;
     private int mostProcesses = 1;
     private long wholePages;
     private boolean hasLoadedAStore;
@@ -67,9 +70,11 @@ public final class MemoryTally {
             return;
         }
         reached.add(call.name());
+        if (call instanceof MemoryCall.Write write) {
+            longestArray = Math.max(longestArray, write.length() / write.unit().inAPage());
+        }
         switch (call) {
-            case OnRange onRange ->
-                longestRange = Math.max(longestRange, onRange.range().pages());
+            case Mmap(Range range, Prot _, boolean _) -> longestMapping = Math.max(longestMapping, range.pages());
             case Fork _ -> mostProcesses = Math.max(mostProcesses, after.pids().size());
             case Store _ -> storesOfChain++;
             case Load(Pointer pointer) -> countLoad(pointer, answer);
@@ -92,7 +97,7 @@ public final class MemoryTally {
         wholePages += loadsInARow / Memory.PAGE;
     }
 
-    /** A page that is shared or untouched may need no frame, but each that was written by itself needs one, or a slot. */
+    /** A shared or untouched page may need no frame. Each that was written by itself needs one, or a slot. */
     private static int writtenPages(MemorySpecification state) {
         Set<ByteBuffer> contents = Collections.newSetFromMap(new IdentityHashMap<>());
         for (int pid : state.pids()) {
@@ -159,10 +164,10 @@ public final class MemoryTally {
         lines.add(count(chains, "chain") + ", " + number(chainsUnderPressure) + " under memory pressure, "
                 + count(calls, "call") + (checks.isEmpty() ? "" : ", checked for " + String.join(" and ", checks)));
         String budget = tested.copiesRanges()
-                ? ""
+                ? ", and arrays of " + count(longestArray, "page")
                 : ", within a budget of single calls; override " + String.join(", ", tested.inheritedRanges())
                         + " for more";
-        lines.add("reached: a range of " + count(longestRange, "page") + "; " + mostProcesses
+        lines.add("reached: a range of " + count(longestMapping, "page") + "; " + mostProcesses
                 + (mostProcesses == 1 ? " process; " : " processes; ") + count(wholePages, "whole page") + " compared"
                 + budget);
         if (!chainsOfRule.isEmpty()) {

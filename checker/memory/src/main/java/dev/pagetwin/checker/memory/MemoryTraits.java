@@ -6,6 +6,7 @@ import dev.pagetwin.spec.memory.Memory.Limits;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,13 +47,17 @@ public record MemoryTraits(
 
     /** @throws IllegalArgumentException if no memory can have such sizes */
     public static MemoryTraits of(Memory memory) {
-        Set<Feature> lacks = Set.copyOf(memory.lacks());
+        Set<Feature> lacks = Set.copyOf(Objects.requireNonNull(memory.lacks(), "lacks() returns null"));
         List<String> inherited = Stream.of("loadRange", "storeRange", "ldgRange", "stgRange")
                 .limit(lacks.contains(Feature.TAGS) ? 2 : 4)
                 .filter(INHERITED.get(memory.getClass())::contains)
                 .toList();
         return new MemoryTraits(
-                memory.limits(), lacks, memory.contPtes(), memory.inUse().isPresent(), inherited);
+                Objects.requireNonNull(memory.limits(), "limits() returns null"),
+                lacks,
+                memory.contPtes(),
+                memory.inUse().isPresent(),
+                inherited);
     }
 
     boolean has(Feature feature) {

@@ -61,6 +61,9 @@ final class SmallChains {
     /** These chains do not try to fill a RAM of more pages. */
     private static final int SMALL_RAM = 256;
 
+    /** The bytes or tags on each side of a range that is written: as many as a wide register has. */
+    private static final int MARGIN = 32;
+
     private interface Action extends Consumer<Scene> {}
 
     private interface Aim<T> extends Function<Scene, T> {}
@@ -140,6 +143,7 @@ final class SmallChains {
                 Tuple.of(1, accesses().map(access -> access.each((draft, pointer) -> draft.add(new Ldg(pointer))))),
                 Tuple.of(2, spans().map(span -> scene -> scene.draft.add(span.apply(scene)))),
                 Tuple.of(1, writesAmongNeighbours()),
+                Tuple.of(1, rangesAmongNeighbours()),
                 Tuple.of(1, fills()),
                 Tuple.of(2, badCalls().map(call -> scene -> scene.draft.add(call.apply(scene)))));
     }
@@ -327,6 +331,23 @@ final class SmallChains {
                                         : new Stg(pointer.withTag(value + i)));
                     }
                     pointers.forEach(scene.draft::look);
+                });
+    }
+
+    /** Writes a range, which may be empty, inside a longer one, and reads both. */
+    private static Arbitrary<Action> rangesAmongNeighbours() {
+        return combine(accesses(), of(Unit.class), between(0, 20), patterns(), patterns())
+                .as((access, unit, length, outer, inner) -> scene -> {
+                    Pointer start = access.pointers(scene).getFirst();
+                    Write write = new Write(unit, start, length, inner);
+                    if (scene.draft.pageAt(start) != null
+                            && !scene.draft.traits.inheritedRanges().contains(write.name())) {
+                        Pointer before = start.plus(-MARGIN * unit.bytes);
+                        scene.draft.add(new Write(unit, before, length + 2 * MARGIN, outer));
+                        scene.draft.add(write);
+                        scene.draft.add(new Read(unit, start, length));
+                        scene.draft.add(new Read(unit, before, length + 2 * MARGIN));
+                    }
                 });
     }
 

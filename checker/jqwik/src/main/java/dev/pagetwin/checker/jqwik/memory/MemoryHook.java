@@ -48,7 +48,8 @@ final class MemoryHook implements AroundPropertyHook, AroundTryHook {
                 .get()
                 .at(run.tally.chains() + " chains", 0, 0);
         TryExecutionResult result = aTry.execute(parameters);
-        if (!(result.throwable().orElse(null) instanceof MemoryMismatch failure)) {
+        if (!(result.throwable().orElse(null) instanceof MemoryMismatch failure)
+                || WatchedProperty.isOfWrongThread(failure)) {
             return result;
         }
         run.shortest = failure;

@@ -3,11 +3,9 @@ package dev.pagetwin.checker.jqwik.memory;
 import dev.pagetwin.checker.memory.MemoryMismatch;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import net.jqwik.api.domains.DomainContext;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
@@ -35,14 +33,19 @@ final class WatchedProperty {
 
     static PropertyExecutionResult execute(PropertyExecutor property, Duration limit) {
         PropertyExecutionResult result = onOwnThread(property, MemoryRun.current(), limit);
-        boolean needsTestThread = Stream.iterate(result.throwable().orElse(null), Objects::nonNull, Throwable::getCause)
-                .limit(CAUSES)
-                .anyMatch(WrongThreadException.class::isInstance);
-        if (!needsTestThread) {
+        if (result.throwable().filter(WatchedProperty::isOfWrongThread).isEmpty()) {
             return result;
         }
         StoreRepository.getCurrent().finishScope(CurrentTestDescriptor.get());
         return onTestThread(property, MemoryRun.current(), limit);
+    }
+
+    static boolean isOfWrongThread(Throwable error) {
+        Throwable cause = error;
+        for (int depth = 0; depth < CAUSES && cause != null && !(cause instanceof WrongThreadException); depth++) {
+            cause = cause.getCause();
+        }
+        return cause instanceof WrongThreadException;
     }
 
     private static PropertyExecutionResult onOwnThread(PropertyExecutor property, MemoryRun run, Duration limit) {

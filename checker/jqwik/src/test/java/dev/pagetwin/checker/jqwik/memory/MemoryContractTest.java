@@ -212,7 +212,7 @@ class MemoryContractTest {
         Jqwik.Result result = Contracts.run(boot, 1, 5, temp);
         assertThat(result.message())
                 .startsWith("no chain could store a byte and load it")
-                .contains(" 0 under memory");
+                .contains(" 0 under memory", "a range of 0 pages");
         assertThat(result.printed()).doesNotContain("PASS");
     }
 

@@ -82,8 +82,9 @@ class MemoryLifecycleTest {
         public Memory boot() {
             return new Forwarding(SMALL) {
                 @Override
-                public void close() {
+                public void swapoff() {
                     ram.fill((byte) 0);
+                    super.swapoff();
                 }
             };
         }
@@ -106,7 +107,7 @@ class MemoryLifecycleTest {
     void memoryThatIsConfinedToAThreadWorks(Class<?> test) {
         Jqwik.Result result = Contracts.run(test, 1, 5, temp);
         assertThat(result.failure()).isNull();
-        assertThat(result.printed()).contains("PASS: 5 chains");
+        assertThat(result.printed()).contains("PASS: 5 chains").doesNotContain("did not pass");
     }
 
     @Test

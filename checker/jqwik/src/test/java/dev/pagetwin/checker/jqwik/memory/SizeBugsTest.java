@@ -68,6 +68,37 @@ class SizeBugsTest {
                         super.storeRange(pid, pointer, Arrays.copyOf(bytes, Math.min(bytes.length, inPage)));
                     }
                 }),
+                bug("stgRange zeroes the rest of its last byte", 4, () -> new Forwarding.Copying(SMALL) {
+                    @Override
+                    public void stgRange(int pid, long pointer, byte[] tags) {
+                        super.stgRange(pid, pointer, tags);
+                        long next = Memory.address(pointer) / GRANULE + tags.length;
+                        if (tags.length > 0 && next % 2 == 1) {
+                            real.stg(pid, next * GRANULE);
+                        }
+                    }
+                }),
+                bug("storeRange ends after 16 pages", 3, () -> new Forwarding.Copying(SMALL) {
+                    @Override
+                    public void storeRange(int pid, long pointer, byte[] bytes) {
+                        super.storeRange(pid, pointer, Arrays.copyOf(bytes, Math.min(bytes.length, 16 * PAGE)));
+                    }
+                }),
+                bug("loadRange refuses an empty array", 1, () -> new Forwarding.Copying(SMALL) {
+                    @Override
+                    public void loadRange(int pid, long pointer, byte[] bytes) {
+                        if (bytes.length == 0) {
+                            throw new Refused(Reason.SEGV, "empty");
+                        }
+                        super.loadRange(pid, pointer, bytes);
+                    }
+                }),
+                bug("munmap of 24 pages leaves one", 3, () -> new Forwarding(SMALL) {
+                    @Override
+                    public void munmap(int pid, int page, int pages) {
+                        super.munmap(pid, page, pages == 24 && isMapped(pid, page + 23L) ? 23 : pages);
+                    }
+                }),
                 bug("mprotect stops at the end of a table", 3, () -> new Forwarding(LARGE) {
                     @Override
                     public void mprotect(int pid, int page, int pages, Prot prot, boolean tagged) {
