@@ -4,9 +4,9 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.bulk.Bulk;
 import dev.pagetwin.impl.mm.OtherCpu;
-import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.path.shared.StaleTagPoison;
 import dev.pagetwin.impl.path.shared.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
 import dev.pagetwin.spec.id.FolioLock;
@@ -67,18 +67,9 @@ public final class Kernel extends KernelPaths {
         design.initNewContext(0);
     }
 
-    /**
-     * Fills the tags of all memory with this value, like the stale tags that firmware or an earlier kernel may leave.
-     * Call it before the first step.
-     */
-    public void leaveStaleTags(int tag) {
-        byte[] packed = new byte[core.geometry.tagBytes()];
-        for (int granule = 0; granule < core.geometry.granules(); granule++) {
-            NibbleTags.set(packed, /* base= */ 0, granule, tag);
-        }
-        for (int pfn = 0; pfn < core.geometry.frames(); pfn++) {
-            core.frames.writeTags(Ids.pfn(pfn), packed);
-        }
+    /** Gives free frames stale tags from now on; see {@link StaleTagPoison}. Call it before the first step. */
+    public void leaveStaleTags(int highestTag) {
+        core.pages.poison = new StaleTagPoison(core.geometry, core.frames, core.swap, highestTag);
     }
 
     // ---- whole system calls, and races
@@ -279,6 +270,9 @@ public final class Kernel extends KernelPaths {
         core.mms.save(writer);
         core.calls.save(writer);
         core.storage.save(writer);
+        if (core.pages.poison != null) {
+            core.pages.poison.save(writer);
+        }
         core.tagAccess.buffers().save(writer);
         writer.put(designState);
     }
@@ -294,6 +288,9 @@ public final class Kernel extends KernelPaths {
         core.mms.load(reader);
         core.calls.load(reader);
         core.storage.load(reader);
+        if (core.pages.poison != null) {
+            core.pages.poison.load(reader);
+        }
         // The buffers also load the design's state, because the design allocates its tag buffers again as it loads.
         core.tagAccess.buffers().restore(core.designState, reader);
     }

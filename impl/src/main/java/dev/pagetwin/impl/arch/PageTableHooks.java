@@ -47,7 +47,7 @@ public interface PageTableHooks extends DesignHooks {
 
     /**
      * {@code set_ptes}: maps {@code count} consecutive pages of one folio at empty PTEs. {@code pte} is the PTE for the
-     * first page.
+     * first page. In mremap, fork and mprotect it comes from other PTEs, so it may still have {@code PTE_CONT}.
      */
     default void setAll(int mm, int va, long pte, int count) {
         for (int i = 0; i < count; i++) {

@@ -90,9 +90,9 @@ public class PageTables extends RawPageTables {
         return PteCodec.canonical(pte);
     }
 
-    /** {@code get_and_clear_full_ptes}: returns the first PTE, with young and dirty gathered from all. */
+    /** {@code get_and_clear_full_ptes}: returns the first PTE, {@code PTE_CONT} too, with young and dirty of all. */
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        long pte = PteCodec.withoutCont(exchange(mm, va, PteCodec.NONE));
+        long pte = exchange(mm, va, PteCodec.NONE);
         for (int i = va + 1; i < va + count; i++) {
             long clearedPte = exchange(mm, i, PteCodec.NONE);
             pte = PteCodec.withFlagsOf(pte, clearedPte);

@@ -368,6 +368,11 @@ public final class PteCodec {
         return isMapped(pte) ? pte & ~CONT : pte;
     }
 
+    /** The present {@code pte}, with {@code PTE_CONT} if {@code other} has it. Linux's helpers keep that bit. */
+    public static long withContOf(long pte, long other) {
+        return isCont(other) ? pte | CONT : pte;
+    }
+
     /** The bits that all PTEs of a contpte block must have in common, plus the PFN: drops young, dirty and CONT. */
     public static long common(long pte) {
         // Setting RDONLY removes the hardware dirty state.

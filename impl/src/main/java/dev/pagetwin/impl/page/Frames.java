@@ -353,6 +353,11 @@ public final class Frames {
         afterTagWrite(pfn);
     }
 
+    /** Changes the tags of a free frame behind the kernel's back, so no cache line gets dirty. */
+    public void replaceStaleTags(@PfnNo int pfn, byte[] packed) {
+        tags.write(pfn, packed);
+    }
+
     /** Copies the page's tag memory out, packed ({@link Geometry#tagBytes} bytes). */
     public void readTags(@PfnNo int pfn, byte[] packed) {
         tags.read(pfn, packed);

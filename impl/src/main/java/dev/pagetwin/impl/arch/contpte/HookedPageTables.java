@@ -73,7 +73,7 @@ public final class HookedPageTables extends ContpteUnderTest {
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long pte = design.getAndClearAll(mm, va, count);
         reportFlush(mm, va, count);
-        return PteCodec.canonical(PteCodec.withoutCont(pte));
+        return PteCodec.canonical(pte);
     }
 
     @Override
@@ -108,7 +108,7 @@ public final class HookedPageTables extends ContpteUnderTest {
     public long modifyProtStart(int mm, @VpnNo int va, int count) {
         long pte = design.modifyProtStart(mm, va, count);
         reportFlush(mm, va, count);
-        return PteCodec.canonical(PteCodec.withoutCont(pte));
+        return PteCodec.canonical(pte);
     }
 
     @Override

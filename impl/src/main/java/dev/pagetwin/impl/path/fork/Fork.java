@@ -147,7 +147,7 @@ public class Fork extends KernelPath {
         if (shared != pte) {
             k.mms.tables().wrprotectAll(mm, va, /* count= */ 1);
         }
-        long childPte = PteCodec.mkYoung(shared);
+        long childPte = PteCodec.mkYoung(PteCodec.withContOf(shared, pte));
         k.mapping.map(child, va, childPte);
         k.arch.copyPte(mm, child, va, childPte);
     }

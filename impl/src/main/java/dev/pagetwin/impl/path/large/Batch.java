@@ -60,7 +60,7 @@ public class Batch extends KernelPath {
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        long childPte = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
+        long childPte = PteCodec.mkYoung(PteCodec.withContOf(PteCodec.wrprotect(pte), pte));
         for (int i = 0; i < length; i++) {
             // Each of the child's PTEs holds a reference to the folio.
             k.frames.get(PteCodec.pfn(pte));
@@ -235,7 +235,7 @@ public class Batch extends KernelPath {
             k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
             length++;
         }
-        k.mms.tables().modifyProtCommit(mm, va, oldPte, pte, length);
+        k.mms.tables().modifyProtCommit(mm, va, oldPte, PteCodec.withContOf(pte, oldPte), length);
         return length;
     }
 

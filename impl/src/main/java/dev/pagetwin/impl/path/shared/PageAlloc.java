@@ -2,9 +2,13 @@ package dev.pagetwin.impl.path.shared;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The page allocator. It has no free list and makes no choice: the caller names the frames to allocate. */
 public class PageAlloc extends KernelPath {
+    /** Only a kernel that tests a design has this. */
+    public @Nullable StaleTagPoison poison;
+
     public PageAlloc(Core k) {
         super(k);
     }
@@ -37,6 +41,9 @@ public class PageAlloc extends KernelPath {
         for (int i = 0; i < pages; i++) {
             // If the frame is unused tag storage that the architecture still holds, ask for it back.
             k.storage.beforeAllocation(Ids.pfn(pfn + i));
+            if (poison != null) {
+                poison.beforeAllocation(Ids.pfn(pfn + i));
+            }
             k.frames.allocate(Ids.pfn(pfn + i));
         }
         k.frames.prepCompound(pfn, order);
@@ -75,6 +82,9 @@ public class PageAlloc extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         k.storage.free(head, pages);
         for (int i = 0; i < pages; i++) {
+            if (poison != null) {
+                poison.beforeFree(Ids.pfn(head + i));
+            }
             k.arch.freePagesPrepare(Ids.pfn(head + i));
         }
         // This is a second loop because freePagesPrepare must see each page as a part of the intact folio.

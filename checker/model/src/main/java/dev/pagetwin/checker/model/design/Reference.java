@@ -65,7 +65,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return new Kernel(geometry, tuning, hooks, paths);
     }
 
-    /** Every frame starts with the highest tag, to expose a design that expects zero tags in a new frame. */
+    /** Free frames have wrong tags, to expose a design that does not write a new frame's tags. */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);
         int highestTag = bounds.tags() - 1;

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
-public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, MovedFolios {
+public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, PageCopies, MovedFolios {
     // Intervals for LiveRun.compareEvery().
     int EACH_STEP = 1;
     int NEVER = Integer.MAX_VALUE;
@@ -15,6 +15,7 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Move
     /** A design that needs contpte gets only the runs that move folios. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
+        runs.addAll(PageCopies.all(design));
         runs.addAll(new InterruptedRunSelector(design).select());
         runs.addAll(MovedFolios.all(design));
         return runs;
@@ -27,6 +28,9 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Move
         List<String> parts = new ArrayList<>();
         if (runs.stream().anyMatch(FailingSaves.class::isInstance)) {
             parts.add("each failing allocation of a save");
+        }
+        if (runs.stream().anyMatch(PageCopies.class::isInstance)) {
+            parts.add(PageCopies.CASES + " cases of a page's copy by fork, COW, migration or collapse");
         }
         if (calls > 0) {
             parts.add("every interruption of " + calls + " calls, between any two steps, by one other call"

@@ -13,10 +13,19 @@ import java.util.stream.Stream;
 record MovedFolios(Preset preset, List<Opening> openings) implements ExhaustiveRun {
     private static final int STEPS_PER_PAGE = 4;
 
-    /** Blocks of 16 are arm64's, and show code that mistakes a smaller alignment for theirs. */
+    /** Above this size of block, a step costs so much that only the largest folio is moved. */
+    private static final int SMALL_BLOCK = 16;
+
+    /** Each size of block that a run has, since code may mistake a smaller alignment for that of its block. */
     static List<MovedFolios> all(Design design) {
-        return Stream.of(2, 4, 16)
+        Stream<Integer> ofStressRuns =
+                StressSize.ofLap(0).stream().map(size -> size.preset().bounds().cont());
+        return Stream.concat(Opening.TINY_BLOCKS.stream(), ofStressRuns)
+                .filter(contPtes -> contPtes > 1)
+                .distinct()
+                .sorted()
                 .flatMap(contPtes -> Opening.machinesWithBlock(contPtes).stream())
+                .filter(bounds -> bounds.cont() <= SMALL_BLOCK || 1 << bounds.order() > bounds.cont())
                 .filter(bounds -> design.skipReason(bounds) == null)
                 .map(Opening::movedFolios)
                 .map(cases -> new MovedFolios(
@@ -32,8 +41,14 @@ record MovedFolios(Preset preset, List<Opening> openings) implements ExhaustiveR
     @Override
     public void run(LiveRun run) {
         Cleanup cleanup = Cleanup.withoutRandomChoices(run);
+        boolean isSmall = preset.bounds().cont() <= SMALL_BLOCK;
         for (Opening opening : openings) {
+            // The monitors see a malformed block in any step.
+            if (!isSmall) {
+                run.compareEvery(NEVER);
+            }
             opening.ops().forEach(run::takeIfEnabled);
+            run.checkStateIfSkipped();
             cleanup.appendWithSurvivor(MmId.of(0));
             if (!cleanup.isReadyForNextCase()) {
                 return;

@@ -27,6 +27,9 @@ public record Opening(Preset preset, List<Op> ops) {
     private static final Va START = Va.of(0);
     private static final int MAX_SCATTERED_PAGES = 6;
 
+    /** The sizes of a contpte block in short runs. */
+    static final List<Integer> TINY_BLOCKS = List.of(2, 4);
+
     public static final Bounds SCATTERED = machine(/* vas= */ 12, /* frames= */ 20, /* slots= */ 16);
 
     private static Bounds machine(int vas, int frames, int slots) {
@@ -69,7 +72,7 @@ public record Opening(Preset preset, List<Op> ops) {
     }
 
     public static Opening movedFolio(RandomNumbers random) {
-        return random.pick(movedFolios(random.pick(machinesWithBlock(random.pick(List.of(2, 4))))));
+        return random.pick(movedFolios(random.pick(machinesWithBlock(random.pick(TINY_BLOCKS)))));
     }
 
     /** Only some pages have tags, since the others were in swap before the VMA became tagged. */
