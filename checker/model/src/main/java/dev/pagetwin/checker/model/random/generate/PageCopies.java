@@ -34,7 +34,7 @@ record PageCopies(Preset preset) implements ExhaustiveRun {
     private static final int STEPS_PER_CASE = 23;
 
     private enum Caller {
-        /** Of a pinned page. */
+        /** Fork copies a page that is pinned. */
         FORK,
         COW,
         MIGRATION,
