@@ -164,6 +164,17 @@ class UsersFilesTest {
                 .doesNotContain(BUG);
     }
 
+    /** The name leaves no room for that of the temporary file, so the write fails as on a full disk. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--junit-xml", "--ktap", "--sarif"})
+    void aGreenReportThatCannotBeReplacedIsDeleted(String option) throws IOException {
+        assertThat(CliRun.of("replay", BUG, option, temp.resolve("green")).code())
+                .isZero();
+        Path report = Files.move(temp.resolve("green"), temp.resolve("r".repeat(250)));
+        assertThat(CliRun.of("replay", BUG, option, report).code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(report).doesNotExist();
+    }
+
     @Test
     void aReportIsWrittenThroughALink() throws IOException {
         Path target = Files.writeString(temp.resolve("old.ktap"), "KTAP version 1\n");

@@ -243,7 +243,7 @@ public final class Reports {
         try (Inputs _ = Inputs.protect(inputs)) {
             reports.writeWithoutResult(otherWords.stream().limit(nameLength).collect(Collectors.joining(" ")), message);
             if (itf.getValue() instanceof Path trace && Files.isRegularFile(trace)) {
-                replaceReport(trace, Json.text(Itf.withoutStates(message)) + "\n", Output::write);
+                replaceReport(trace, Json.text(Itf.withoutStates(message)) + "\n", /* isPage= */ false);
             }
         }
     }
@@ -253,18 +253,19 @@ public final class Reports {
             return;
         }
         RunReport report = new RunReport(name, RunResult.ofError(message));
-        reportFiles(report).forEach((file, text) -> replaceReport(file, text.get(), Output::write));
+        reportFiles(report).forEach((file, text) -> replaceReport(file, text.get(), /* isPage= */ false));
         Path place = html;
         if (place != null && Files.exists(place.resolve(RunPage.FILE))) {
-            replaceReport(place.resolve(RunPage.FILE), report.indexHtml(Map.of()), Output::writeOwn);
+            replaceReport(place.resolve(RunPage.FILE), report.indexHtml(Map.of()), /* isPage= */ true);
         } else if (place != null && Files.isRegularFile(place)) {
             // The --html of show names a file.
-            replaceReport(place, report.indexHtml(Map.of()), Output::writeOwn);
+            replaceReport(place, report.indexHtml(Map.of()), /* isPage= */ true);
         }
     }
 
     /** Spares a file of another format: in {@code replay --ktap a.cex}, the user has only left out a word. */
-    private static void replaceReport(Path file, String text, BiConsumer<Path, String> writer) {
+    private static void replaceReport(Path file, String text, boolean isPage) {
+        BiConsumer<Path, String> writer = isPage ? Output::writeOwn : Output::write;
         try {
             if (Files.isRegularFile(file)) {
                 try (InputStream in = Files.newInputStream(file)) {
@@ -273,8 +274,16 @@ public final class Reports {
                     }
                 }
             }
-            writer.accept(file, text);
-        } catch (IOException | BadInput _) {
+            try {
+                writer.accept(file, text);
+            } catch (BadInput _) {
+                // A full disk takes no new report, and the old one must not stand for this run.
+                boolean isOurs = isPage ? Output.isFree(file) : !Inputs.contain(file);
+                if (isOurs && Files.isRegularFile(file)) {
+                    Files.delete(file.toRealPath());
+                }
+            }
+        } catch (IOException _) {
             // checkWritable reports this, unless there is an earlier error.
         }
     }
