@@ -68,6 +68,16 @@ public final class CexTextRules {
         return text;
     }
 
+    /**
+     * A comment may have any character, as in a step file. Reports print it, so the invisible ones are dropped, such as
+     * the joiner in an emoji. A line break stays, for the parser to refuse: an editor shows a new line after it.
+     */
+    static String visibleComment(String comment) {
+        return comment.replaceAll("\\p{Zs}", " ")
+                .replaceAll("[\\p{Cc}\\p{Cf}&&\\V]", "")
+                .stripTrailing();
+    }
+
     static CexException invalidByte(String file, int line, int column) {
         return new CexException(file, line, column, "a byte of another encoding", "UTF-8 text");
     }

@@ -41,6 +41,9 @@ final class Unquoter {
             return;
         }
         String text = line.substring(quoteOfLine.length()).replace('\t', ' ').stripTrailing();
+        if (text.startsWith("#")) {
+            text = CexTextRules.visibleComment(text);
+        }
         if (text.isEmpty() || (position.isPastEnd() && CexExcerpt.isBlankOrComment(text))) {
             return;
         }
