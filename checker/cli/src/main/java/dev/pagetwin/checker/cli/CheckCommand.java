@@ -76,7 +76,7 @@ final class CheckCommand extends Command {
     @Option(
             names = "--counterexamples",
             paramLabel = "DIR",
-            description = "Counterexamples to replay. Default: the committed ones, which a design always gets.")
+            description = "Counterexamples to replay besides the committed ones.")
     private @Nullable Path counterexamples;
 
     @Option(

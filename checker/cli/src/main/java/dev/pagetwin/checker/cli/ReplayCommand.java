@@ -72,7 +72,7 @@ final class ReplayCommand extends Command {
                 out,
                 context -> {
                     Design design = designs.loadIfSelected();
-                    return new FileCheck(design, comparison.of(design), context).run(inputs);
+                    return new FileCheck(design, comparison.of(design), context).run(inputs, files);
                 });
     }
 

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import net.jqwik.api.ForAll;
@@ -120,7 +121,8 @@ class InputsTest {
         write("README.md", "# Tests\n\nmmap comes first.\n");
         CliRun run = replay(temp);
         expect(run, ExitCode.BAD_INPUT, "b.stesp: FAIL", "c.cxe: REPRODUCED", "d.litmsu:1:1");
-        assertThat(run.out() + run.err()).doesNotContain("README", "~");
+        expect(run, ExitCode.BAD_INPUT, "a.steps~ is a backup and is left out");
+        assertThat(run.out() + run.err()).doesNotContain("README");
     }
 
     @Test
@@ -134,10 +136,63 @@ class InputsTest {
         write("old-report", "KTAP version 1\n" + stale().replaceAll("(?m)^", "# "));
         CliRun run = replay(temp);
         expect(run, ExitCode.FAIL, "M1.host: FAIL", "mail.txt: FAIL", "letter: FAIL");
-        assertThat(run.out() + run.err()).doesNotContain("thanks", "README", "old-report");
+        expect(run, ExitCode.FAIL, "README.md: SKIP", "old-report: SKIP", "3 of 5 tests failed, 2 skipped");
+        assertThat(run.out() + run.err()).doesNotContain("thanks");
 
         Files.writeString(temp.resolve("windows.txt"), MAIL + stale(), StandardCharsets.UTF_16);
         expect(replay(temp), ExitCode.BAD_INPUT, "windows.txt:1:1", "UTF-16");
+    }
+
+    @Test
+    void aQuotedCounterexampleIsNamedAndCounted() throws IOException {
+        write("a.steps", STEPS);
+        Path report = write("report.md", "# Bug\n```\n" + stale() + "```\n");
+        String note = "report.md only quotes a counterexample and is left out";
+        expect(CliRun.of("replay", temp), ExitCode.PASS, note, "PASS: 1 test passed, 1 skipped");
+        expect(CliRun.of("replay", temp, report), ExitCode.FAIL, "1 of 2 tests failed");
+        CliRun check = CliRun.of("check", "--design=mte", "--steps=1", "--verbose", "--counterexamples", temp);
+        assertThat(check.words()).contains(note).endsWith(", 1 skipped");
+    }
+
+    @Test
+    void gzipIsReadAndOtherArchivesAreNamed() throws IOException {
+        byte[] packed = MailboxesTest.gzip((MAIL + stale()).getBytes(StandardCharsets.UTF_8));
+        Path file = Files.write(temp.resolve("t.mbox.gz"), packed);
+        expect(replay(temp), ExitCode.FAIL, "t.mbox.gz: FAIL");
+        Files.write(temp.resolve("2027-January.txt.gz"), packed);
+        write("tests.tar.xz", "packed");
+        expect(replay(temp), ExitCode.FAIL, "January.txt.gz: FAIL", "tests.tar.xz is an archive");
+        Files.write(file, Arrays.copyOf(packed, packed.length / 2));
+        expect(replay(temp), ExitCode.BAD_INPUT, "t.mbox.gz: cannot be read, its gzip data is damaged");
+        Files.write(file, MailboxesTest.gzip(packed));
+        expect(replay(temp), ExitCode.BAD_INPUT, "t.mbox.gz:1:1");
+        Files.write(file, MailboxesTest.gzip(new byte[2 * CexLimits.MAX_FILE_BYTES]));
+        expect(replay(temp), ExitCode.BAD_INPUT, "more than 16777216 bytes");
+    }
+
+    @Test
+    void theLastLineCountsARefusalBesideAFailure() throws IOException {
+        write("a.cex", "nonsense\n");
+        write("b.cex", stale());
+        write("c.steps", STEPS);
+        expect(replay(temp), ExitCode.BAD_INPUT, "FAIL: 1 of 3 tests failed, 1 refused");
+    }
+
+    @Test
+    void aDirectoryAddsToTheCommittedFiles() throws IOException {
+        write("a.steps", STEPS);
+        CliRun run = CliRun.of("check", "--steps=100", "--verbose", "--counterexamples", temp);
+        assertThat(run.words()).containsPattern("caught [1-9]").doesNotContain("bugs without a counterexample");
+    }
+
+    @Test
+    void aCommentMayHaveAnyCharacter() throws IOException {
+        String comment = "# \ud83d\udc68\u200d\ud83d\udcbb \u2003\u202e\u001b\n";
+        Path file = write("a.cex", cex().replace("# Reclaim", comment + "# Reclaim"));
+        expect(replay(file), ExitCode.PASS, "REPRODUCED");
+        assertThat(CliRun.of("show", file).out()).doesNotContain("\u202e", "\u001b");
+        write("a.cex", cex().replace("# Reclaim", "# a\u2028ldg = 6\n# Reclaim"));
+        expect(replay(file), ExitCode.BAD_INPUT, "U+2028");
     }
 
     @Test

@@ -41,7 +41,7 @@ public record CexExcerpt(
     public static List<CexExcerpt> findAll(String file, byte[] bytes) throws CexException {
         CexTextRules.decode(file, bytes);
         List<CexExcerpt> found = new ArrayList<>();
-        for (String part : MimeDecoder.decode(file, bytes)) {
+        for (String part : MimeDecoder.decode(file, bytes).texts()) {
             CexTextRules.requireFewLines(file, part);
             List<String> lines = linesOf(part);
             List<Header> headers = findHeaders(lines);
@@ -77,6 +77,15 @@ public record CexExcerpt(
     }
 
     /**
+     * The parts of a mail that {@link #findAll} has not searched.
+     *
+     * @throws CexException for the reasons of {@link #findAll}
+     */
+    public static List<UnreadPart> unreadParts(String file, byte[] bytes) throws CexException {
+        return MimeDecoder.decode(file, bytes).unread();
+    }
+
+    /**
      * Refuses steps that are pasted into a mail or letter outside a counterexample. Prose hides where they end, and
      * which settings they have, so they cannot run.
      *
@@ -87,7 +96,7 @@ public record CexExcerpt(
             // The parser refuses any other text in such a file.
             return;
         }
-        for (String part : MimeDecoder.decode(file, bytes)) {
+        for (String part : MimeDecoder.decode(file, bytes).texts()) {
             int index = indexOfPastedStep(linesOf(part));
             if (index >= 0) {
                 String problem = "these steps are outside a counterexample; save them as a test file, and run that";
@@ -126,7 +135,11 @@ public record CexExcerpt(
     }
 
     public static boolean isIn(String text) {
-        return !findHeaders(linesOf(text)).isEmpty();
+        return countIn(text) > 0;
+    }
+
+    static int countIn(String text) {
+        return text.contains("cex") ? findHeaders(linesOf(text)).size() : 0;
     }
 
     private static List<String> linesOf(String text) {

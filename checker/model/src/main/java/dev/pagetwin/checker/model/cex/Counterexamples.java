@@ -34,6 +34,11 @@ public final class Counterexamples {
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         List<CexExcerpt> excerpts = CexExcerpt.findAll(file, bytes);
         if (excerpts.isEmpty()) {
+            for (UnreadPart part : CexExcerpt.unreadParts(file, bytes)) {
+                if (part.isRefused()) {
+                    throw new CexException(file, 1, 1, part.reason());
+                }
+            }
             // The parser says what it finds in place of the first line.
             List<String> lines = InputText.decode(bytes).lines().toList();
             return parse(new CexExcerpt(file, file, lines, 1, "", /* isPlain= */ true, /* hasSystemCalls= */ false));

@@ -75,13 +75,14 @@ public final class CexFileReplayer {
                 new StepFileRunner(chosenDesign == null ? Designs.reference() : chosenDesign, compare, context);
     }
 
-    /** @throws BadInput if it refuses all tests */
-    static CexFileReplayer replayAll(
-            List<Path> files, @Nullable Design chosenDesign, Compare compare, RunContext context) {
-        CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare, context);
-        replayer.replay(files, /* isAlone= */ files.size() == 1, context.progress());
-        replayer.reportUnrunFiles();
-        return replayer;
+    /**
+     * @param arguments what the user has named, and what was searched for the files
+     * @throws BadInput if it refuses all tests
+     */
+    void replayNamed(List<Path> files, List<Path> arguments, Progress progress) {
+        replay(files, /* isAlone= */ files.size() == 1, progress);
+        unrun.rejectIfNothingRuns(tests.size());
+        unrun.addLeftOut(arguments);
     }
 
     /** @param isAlone whether there is no other file. A litmus test is then refused, and not skipped */
@@ -123,7 +124,8 @@ public final class CexFileReplayer {
         }
         hasCounterexample = true;
         List<CexExcerpt> excerpts = input.excerpts();
-        if (excerpts.isEmpty()) {
+        boolean hasRefusedPart = unrun.addUnreadParts(input, path);
+        if (excerpts.isEmpty() && !hasRefusedPart) {
             input.rejectPastedSteps();
             // The parser says what the file has in place of a counterexample.
             tests.add(replay(input.parseSteps()));
@@ -247,6 +249,10 @@ public final class CexFileReplayer {
 
     List<TestResult> tests() {
         return tests;
+    }
+
+    String describeUnrunCounts() {
+        return unrun.describeCounts();
     }
 
     List<TestResult> notReproduced() {

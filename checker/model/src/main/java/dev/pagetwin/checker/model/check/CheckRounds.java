@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -109,16 +110,18 @@ final class CheckRounds {
     }
 
     RandomCheckReporter.Findings run() {
-        List<Path> files = listFiles();
-        Set<Path> ofSeededBugs = settings.counterexamples() == null && chosenDesign == null
-                ? SeededBugs.ALL.stream().map(SeededBug::file).collect(Collectors.toSet())
-                : Set.of();
-        List<Path> seededFiles = files.stream().filter(ofSeededBugs::contains).toList();
-        List<Path> usersFiles =
-                files.stream().filter(file -> !ofSeededBugs.contains(file)).toList();
-
         CexFileReplayer replayer = new CexFileReplayer(chosenDesign, schedule.compare(), context);
-        replayer.replay(usersFiles, /* isAlone= */ files.size() == 1, bar.part(0));
+        Path directory = settings.counterexamples();
+        List<Path> named = directory == null ? List.of() : CexFiles.listTestsBelow(directory, CexFiles.REPLAYED);
+        replayer.replayNamed(named, directory == null ? List.of() : List.of(directory), bar.part(0));
+
+        List<Path> committed = committedFilesBesides(named);
+        Set<Path> ofSeededBugs = SeededBugs.ALL.stream().map(SeededBug::file).collect(Collectors.toSet());
+        List<Path> seededFiles =
+                committed.stream().filter(ofSeededBugs::contains).toList();
+        List<Path> regressions =
+                committed.stream().filter(file -> !ofSeededBugs.contains(file)).toList();
+        replayer.replay(regressions, /* isAlone= */ false, bar.part(0));
         if (seededFiles.isEmpty()) {
             replayer.reportUnrunFiles();
         }
@@ -151,12 +154,14 @@ final class CheckRounds {
                 && !replayer.notReproduced().contains(test);
     }
 
-    private List<Path> listFiles() {
-        Path directory = settings.counterexamples();
-        if (directory == null && chosenDesign == null) {
-            directory = Counterexamples.directory();
+    /** A chosen design gets the committed files from the {@link RunSchedule} instead. */
+    private List<Path> committedFilesBesides(List<Path> named) {
+        if (chosenDesign != null) {
+            return List.of();
         }
-        return directory == null ? List.of() : CexFiles.listTestsBelow(directory, CexFiles.REPLAYED);
+        return CexFiles.listTestsBelow(Counterexamples.directory(), CexFiles.REPLAYED).stream()
+                .filter(file -> named.stream().noneMatch(other -> Inputs.isSameFile(file, other)))
+                .toList();
     }
 
     private @Nullable ShrunkFailure runRounds() {

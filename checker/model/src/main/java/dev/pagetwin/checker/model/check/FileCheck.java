@@ -25,18 +25,31 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
      * @throws BadInput if no test can be run
      */
     public RunResult run(List<Path> files) {
-        return Watchdog.watch(() -> runEach(files));
+        return run(files, /* arguments= */ List.of());
     }
 
-    private RunResult runEach(List<Path> files) {
+    /**
+     * Also names the files that were left out of the directories among {@code arguments}.
+     *
+     * @throws BadInput if no test can be run
+     */
+    public RunResult run(List<Path> files, List<Path> arguments) {
+        return Watchdog.watch(() -> runEach(files, arguments));
+    }
+
+    private RunResult runEach(List<Path> files, List<Path> arguments) {
         Design design = selected == null ? Designs.reference() : selected;
-        CexFileReplayer replayer = CexFileReplayer.replayAll(files, selected, compare, context);
+        CexFileReplayer replayer = new CexFileReplayer(selected, compare, context);
+        replayer.replayNamed(files, arguments, context.progress());
+        replayer.reportUnrunFiles();
         replayer.showDesignOutput();
         List<TestResult> tests = withUntestedParts(replayer.tests(), design);
         boolean filesChooseDesigns = selected == null && replayer.hasCounterexample();
         String subject = filesChooseDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
         String tested = subject + " against the specification";
-        return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));
+        // Any other verdict has these counts already.
+        String unrun = tests.stream().anyMatch(TestResult::isNewFailure) ? replayer.describeUnrunCounts() : "";
+        return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests) + unrun);
     }
 
     public static List<TestResult> withUntestedParts(List<TestResult> tests, Design design) {

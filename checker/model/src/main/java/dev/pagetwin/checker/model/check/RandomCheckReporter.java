@@ -58,9 +58,10 @@ record RandomCheckReporter(
         ScheduleProgress progress =
                 findings.schedule().progressAfter(findings.search().runs());
         CheckReport report = buildReport(findings, progress);
+        String conclusion = report.conclusion() + findings.replayer().describeUnrunCounts();
         List<String> summaryLines = settings.verbose()
                 ? verboseLines(report)
-                : briefLines(report, progress.describeOmissions(), linesOfCaller);
+                : briefLines(report, conclusion, progress.describeOmissions(), linesOfCaller);
         tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
 
         CheckReport.Failure failure = report.failure();
@@ -73,7 +74,7 @@ record RandomCheckReporter(
                 summaryLines,
                 // The report's conclusion does not mention known failures. An empty conclusion makes the last line
                 // count the tests instead, including the known failures.
-                tests.stream().anyMatch(TestResult::isKnownFailure) || hasUndecidedFile ? "" : report.conclusion(),
+                tests.stream().anyMatch(TestResult::isKnownFailure) || hasUndecidedFile ? "" : conclusion,
                 CheckJson.of(report),
                 verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
     }
@@ -146,7 +147,8 @@ record RandomCheckReporter(
         return lines;
     }
 
-    private List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
+    private List<String> briefLines(
+            CheckReport report, String conclusion, List<String> leftOut, IntSupplier linesOfCaller) {
         ScopeSummary scope = CheckText.scope(report);
         if (report.hasFailed()) {
             return scope.lines();
@@ -164,7 +166,7 @@ record RandomCheckReporter(
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
         // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
         int otherLines = 1 + linesOfCaller.getAsInt();
-        return scope.linesAboveVerdict(report.conclusion(), otherLines, "--verbose");
+        return scope.linesAboveVerdict(conclusion, otherLines, "--verbose");
     }
 
     private List<String> notes(long extraSteps, Coverage coverage, boolean failed) {

@@ -4,6 +4,8 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.UnreadPart;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
@@ -23,10 +25,43 @@ public final class UnrunFiles {
         try {
             action.run();
         } catch (BadInput e) {
-            errors.addAll(e.lines());
-            results.add(ModelVerdicts.judge(new UnusableFile(name, e.lines().getFirst()))
-                    .withLocation(Locations.ofStaleFile(file.toString())));
+            refuse(name, file, e.lines());
         }
+    }
+
+    private void refuse(String name, Path file, List<String> lines) {
+        errors.addAll(lines);
+        results.add(ModelVerdicts.judge(new UnusableFile(name, lines.getFirst()))
+                .withLocation(Locations.ofStaleFile(file.toString())));
+    }
+
+    /**
+     * Refuses or skips each part of a mail that cannot be read, and returns whether one was refused.
+     *
+     * @throws BadInput if the whole mail is refused
+     */
+    public boolean addUnreadParts(CexFiles.Input input, Path file) {
+        List<UnreadPart> parts = input.unreadParts();
+        for (UnreadPart part : parts) {
+            if (part.isRefused()) {
+                refuse(part.name(), file, List.of(part.message()));
+            } else {
+                skip(part.name(), part.reason());
+            }
+        }
+        return parts.stream().anyMatch(UnreadPart::isRefused);
+    }
+
+    /** Skips the files that the search of these arguments has left out. */
+    public void addLeftOut(List<Path> arguments) {
+        CexFiles.leftOutBelow(arguments).forEach((file, reason) -> skip(file.toString(), reason));
+    }
+
+    /** Continues a last line, as in ", 1 refused, 2 skipped". Empty if all tests ran. */
+    String describeCounts() {
+        long skipped = results.stream().filter(TestResult::isSkipped).count();
+        long refused = results.size() - skipped;
+        return (refused == 0 ? "" : ", " + refused + " refused") + (skipped == 0 ? "" : ", " + skipped + " skipped");
     }
 
     public void skip(String name, String reason) {

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -156,7 +157,9 @@ final class CheckCommand extends TargetCommand {
                         new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
                 WholeKernel kernel = target.kernelOpener(this, context).prepare(search);
                 RunResult result = kernel.check(target.compilePrograms(userTests, this, context), context);
-                return userTests.unrun().addTo(result, context);
+                UnrunFiles leftOut = new UnrunFiles();
+                leftOut.addLeftOut(counterexamples == null ? List.of() : List.of(counterexamples));
+                return leftOut.addTo(userTests.unrun().addTo(result, context), context);
             }
         });
     }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.StepFileRunner;
+import dev.pagetwin.checker.model.check.UnrunFiles;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,13 +92,15 @@ final class ReplayCommand extends TargetCommand {
             validateBeforeBuilding(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
+        UnrunFiles leftOut = new UnrunFiles();
+        leftOut.addLeftOut(files);
         return reports.run(
                 this,
                 Budget.DEFAULT,
                 /* seed= */ 0,
                 /* threads= */ null,
                 out,
-                context -> replay(inputs, debug, context));
+                context -> leftOut.addTo(replay(inputs, debug, context), context));
     }
 
     /** Rejects a bad counterexample now, so that the user need not wait for a kernel or C files to be compiled. */

@@ -48,7 +48,8 @@ public final class KernelInputs {
     private static void readInto(List<KernelInput> inputs, Path file, UnrunFiles unrun) {
         CexFiles.Input input = CexFiles.readUnparsed(file);
         List<CexExcerpt> excerpts = input.excerpts();
-        if (excerpts.isEmpty()) {
+        boolean hasRefusedPart = unrun.addUnreadParts(input, file);
+        if (excerpts.isEmpty() && !hasRefusedPart) {
             input.rejectPastedSteps();
             // The parser says what the file has in place of a counterexample.
             inputs.add(new KernelInput.Steps(input.name(), input.parseSteps().counterexample()));

@@ -121,6 +121,7 @@ public record UserTests(
                 files.add(file);
             }
         }
+        unrun.addLeftOut(List.of(path));
         return files;
     }
 

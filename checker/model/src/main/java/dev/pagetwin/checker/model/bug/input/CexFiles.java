@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.bug.input;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.InputText;
+import dev.pagetwin.checker.common.result.Inputs;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -9,6 +10,8 @@ import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexExcerpt;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Gzip;
+import dev.pagetwin.checker.model.cex.UnreadPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystemLoopException;
@@ -21,8 +24,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
@@ -49,8 +55,17 @@ public final class CexFiles {
     /** Documents and sources, in which a counterexample is only an illustration. */
     private static final List<String> QUOTING = List.of(".md", ".java");
 
+    /** Only gzip is read. A test or mail in another format is refused, and any other archive is left out. */
+    private static final Pattern COMPRESSED = Pattern.compile("(?i)(\\.(gz|xz|bz2|zst|zip))+$");
+
+    private static final List<String> ARCHIVES =
+            List.of(".xz", ".bz2", ".zst", ".zip", ".7z", ".tar", ".tgz", ".tar.gz");
+
     /** KTAP, XML, HTML, JSON and C: pagetwin's reports and reproducers quote the counterexample of a failure. */
     private static final Pattern REPORT_START = Pattern.compile("KTAP version|<[?!]|\\{|/[/*]");
+
+    /** The first line of a counterexample, behind any markup. */
+    private static final Pattern QUOTED_HEADER = Pattern.compile("(?m)cex (syscalls )?[0-9]+( {2}|\\s*$|\\\\n)");
 
     private static final Pattern MAIL_FIELD = Pattern.compile("(?im)^(From|Subject): ");
 
@@ -75,11 +90,11 @@ public final class CexFiles {
         try {
             if (file.toString().equals("-")) {
                 // Read one byte past the limit, so that the parser notices oversized input.
-                return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
+                return new Input("standard input", Gzip.unpack(System.in.readNBytes(Counterexamples.MAX_BYTES + 1)));
             }
             Path path = resolveArgument(file);
             try (InputStream in = Files.newInputStream(path)) {
-                return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
+                return new Input(path.toString(), Gzip.unpack(in.readNBytes(Counterexamples.MAX_BYTES + 1)));
             }
         } catch (NoSuchFileException e) {
             throw notFound(file, e);
@@ -115,6 +130,15 @@ public final class CexFiles {
         public List<CexExcerpt> excerpts() {
             try {
                 return CexExcerpt.findAll(name, bytes);
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+
+        /** @throws BadInput as {@link #excerpts} does */
+        public List<UnreadPart> unreadParts() {
+            try {
+                return CexExcerpt.unreadParts(name, bytes);
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
@@ -250,7 +274,7 @@ public final class CexFiles {
         if (tests.stream()
                 .noneMatch(file -> hasSuffix(file, required)
                         || Files.isDirectory(file)
-                        || (runsMails && holdsCounterexample(file)))) {
+                        || (runsMails && (isCompressed(file, required) || holdsCounterexample(file))))) {
             throw hasNoFile(directory, required);
         }
         return tests;
@@ -262,11 +286,55 @@ public final class CexFiles {
         return new BadInput(directory + ": has no " + String.join(" or ", named) + " file");
     }
 
+    /** The files that the search of these arguments leaves out though they may have a test, each with a message. */
+    public static Map<Path, String> leftOutBelow(List<Path> arguments) {
+        List<Path> resolved = arguments.stream().map(CexFiles::resolveArgument).toList();
+        Map<Path, String> leftOut = new LinkedHashMap<>();
+        for (Path directory : resolved) {
+            if (!Files.isDirectory(directory)) {
+                continue;
+            }
+            for (Path file : walk(directory)) {
+                String reason = isTest(file) ? null : reasonToLeaveOut(file);
+                if (reason != null && resolved.stream().noneMatch(named -> Inputs.isSameFile(named, file))) {
+                    leftOut.put(file, file.getFileName() + " " + reason + " and is left out");
+                }
+            }
+        }
+        return leftOut;
+    }
+
+    /** Null if the file has no test. */
+    private static @Nullable String reasonToLeaveOut(Path file) {
+        if (hasSuffix(file, ARCHIVES)) {
+            return "is an archive";
+        }
+        if (hasSuffix(file, BACKUPS)) {
+            return holdsTest(file) ? "is a backup" : null;
+        }
+        if (!Files.isRegularFile(file)) {
+            return null;
+        }
+        try {
+            String text = InputText.decode(readUnparsed(file).bytes());
+            return QUOTED_HEADER.matcher(text).find() ? "only quotes a counterexample" : null;
+        } catch (BadInput _) {
+            return "cannot be read";
+        }
+    }
+
+    /** Whether the name is that of a compressed file with one of these suffixes. */
+    private static boolean isCompressed(Path file, List<String> suffixes) {
+        String inner = COMPRESSED.matcher(file.toString()).replaceFirst("");
+        return !inner.equals(file.toString()) && suffixes.stream().anyMatch(suffix -> hasSuffix(inner, suffix));
+    }
+
     private static boolean isTest(Path file) {
-        if (hasSuffix(file, MAILS)) {
+        if (hasSuffix(file, MAILS) || isCompressed(file, MAILS)) {
             return mailHasTest(file);
         }
         return hasSuffix(file, REPLAYED)
+                || isCompressed(file, REPLAYED)
                 || hasSuffix(file, LITMUS)
                 || hasSuffix(file, MISNAMED)
                 || Files.isDirectory(file)
@@ -278,11 +346,20 @@ public final class CexFiles {
             Input mail = readUnparsed(file);
             boolean hasCounterexample = !mail.excerpts().isEmpty();
             mail.rejectPastedSteps();
-            return hasCounterexample;
+            // Compressed data is no UTF-8, and may have any mail in it.
+            boolean isUnreadable =
+                    InputText.decode(mail.bytes()).lines().limit(1).anyMatch(CexFiles::isBinary);
+            return hasCounterexample
+                    || isUnreadable
+                    || mail.unreadParts().stream().anyMatch(UnreadPart::isRefused);
         } catch (BadInput _) {
             // The mail may have a test, so let the command refuse it by name.
             return true;
         }
+    }
+
+    private static boolean isBinary(String line) {
+        return line.chars().anyMatch(c -> c == '\ufffd' || (Character.isISOControl(c) && c != '\t'));
     }
 
     /** Whether the content is a test, or a mail or letter with one. The suffix may be anything. */
@@ -298,7 +375,7 @@ public final class CexFiles {
             return CexExcerpt.isIn(start.replace("\0", ""));
         }
         if (start.isEmpty()
-                || start.contains("\0")
+                || (start.contains("\0") && !start.startsWith("From "))
                 || REPORT_START.matcher(start).lookingAt()) {
             return false;
         }
@@ -317,8 +394,10 @@ public final class CexFiles {
         if (!Files.isRegularFile(file)) {
             return "";
         }
+        int length = hasSuffix(file.toString(), ".gz") ? Counterexamples.MAX_BYTES : START_BYTES;
         try (InputStream in = Files.newInputStream(file)) {
-            return InputText.decode(in.readNBytes(START_BYTES));
+            byte[] start = Gzip.unpack(in.readNBytes(length));
+            return InputText.decode(Arrays.copyOf(start, Math.min(start.length, START_BYTES)));
         } catch (IOException _) {
             return "";
         }
