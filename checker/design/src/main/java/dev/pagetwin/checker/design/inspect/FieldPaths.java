@@ -6,7 +6,9 @@ import dev.pagetwin.checker.design.inspect.graph.Label;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.design.inspect.graph.TableEntry;
+import java.lang.foreign.MemorySegment;
 import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -103,7 +105,7 @@ final class FieldPaths {
 
     private void enqueueFields(Path path, Object object, List<Field> fields) {
         for (Field field : fields) {
-            enqueue(path.field(field.getName()), ReflectedClasses.read(field, object));
+            enqueue(path.field(SourceNames.of(field)), ReflectedClasses.read(field, object));
         }
     }
 
@@ -111,8 +113,22 @@ final class FieldPaths {
         AtomicInteger nextIndex = new AtomicInteger();
         DirectReferences.forEach(container, (label, child) -> {
             boolean isElement = label.equals(Label.ELEMENT);
-            enqueue(isElement ? path.element(nextIndex.getAndIncrement()) : path.field(label.name()), child);
+            enqueue(isElement ? path.element(nextIndex.getAndIncrement()) : pathOfPart(path, container, label), child);
         });
+    }
+
+    /** The user knows the parts of a JDK class only by the methods that return them. */
+    private static Path pathOfPart(Path path, Object container, Label label) {
+        if (label.equals(Label.ARRAY) && (container instanceof ByteBuffer || container instanceof MemorySegment)) {
+            return path;
+        }
+        if (!label.isContent()) {
+            return path.field(label.name());
+        }
+        if (container instanceof Map.Entry) {
+            return path.field(label.equals(Label.KEY) ? "getKey()" : "getValue()");
+        }
+        return path.field("get()");
     }
 
     private void enqueue(Path path, @Nullable Object object) {

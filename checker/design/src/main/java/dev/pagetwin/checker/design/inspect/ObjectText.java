@@ -6,9 +6,11 @@ import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
+import java.lang.foreign.MemorySegment;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -56,7 +58,7 @@ public final class ObjectText {
         if (depth > 0 && isDescribedByFields(object)) {
             for (Field field : ReflectedClasses.fields(object.getClass())) {
                 Object value = ReflectedClasses.read(field, object);
-                parts.add(field.getName() + "=" + of(value, depth - 1));
+                parts.add(SourceNames.of(field) + "=" + of(value, depth - 1));
             }
         } else if (depth > 0 && object instanceof List<?> list) {
             list.forEach(element -> parts.add(of(element, depth - 1)));
@@ -79,6 +81,12 @@ public final class ObjectText {
     static String typeName(Object object) {
         if (object instanceof List) {
             return "List";
+        }
+        if (object instanceof ByteBuffer) {
+            return "ByteBuffer";
+        }
+        if (object instanceof MemorySegment) {
+            return "MemorySegment";
         }
         Class<?> type = object.getClass();
         return type.isHidden() || type.isAnonymousClass() ? "object" : type.getSimpleName();
