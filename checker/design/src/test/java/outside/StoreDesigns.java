@@ -281,6 +281,9 @@ public final class StoreDesigns {
             if (held > needed) {
                 report.accept((held - needed) + " entries of slab");
             }
+            if (slab != null && slab.length > env().geometry().slots()) {
+                report.accept("more cells than slots");
+            }
         }
     }
 

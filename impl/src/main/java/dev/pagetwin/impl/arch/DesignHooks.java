@@ -13,7 +13,7 @@ public interface DesignHooks {
     /**
      * Describes each leak, in a deterministic order, and changes nothing. Once no frame and no slot is in use, the
      * checker expects each field to have its value at boot. A pool or cache does not, and needs this method. It then
-     * answers for all fields of its class and the superclasses.
+     * answers for the fields of its class and the superclasses that it reads, itself or in a method that it calls.
      */
     default void leakedTags(Consumer<String> report) {}
 

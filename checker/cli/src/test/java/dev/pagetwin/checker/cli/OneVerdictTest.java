@@ -127,8 +127,8 @@ class OneVerdictTest {
         Path steps = Files.writeString(temp.resolve("swap.steps"), CompiledDesigns.SWAP_OUT.replace("; ", "\n"));
         Path xml = temp.resolve("results.xml");
         for (CliRun run : List.of(
-                CliRun.of("check", design, "--preset=swap", "--steps=20000", "--junit-xml", xml),
-                CliRun.of("explore", design, "--preset=swap"),
+                CliRun.of("check", design, "--preset=swap", "--steps=20000", "--junit-xml", xml, "--out", temp),
+                CliRun.of("explore", design, "--preset=swap", "--out", temp),
                 CliRun.of("replay", design, "unuse-forgets-restore"),
                 CliRun.of("replay", design, steps, "--json"))) {
             assertThat(run.words()).contains(UNJUDGED);
@@ -138,6 +138,27 @@ class OneVerdictTest {
         CliRun shown = CliRun.of("show", design, steps);
         assertThat(shown.words()).contains("# INCONCLUSIVE").contains(UNJUDGED);
         assertThat(shown.code()).isZero();
+    }
+
+    @Test
+    @Tag("slow")
+    void aLeakThatCannotBeJudgedEndsTheCheckWithAFileToReplay() throws Exception {
+        String design = "--design=outside.QueryDesigns$IgnoresQuota";
+        String write = "quota was last written at QueryDesigns.java:";
+        CliRun check = CliRun.of("check", design, "--preset=swap", "--steps=1000000000", "--out", temp);
+        assertThat(check.code()).as("%s", check).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(check.words()).contains(write).doesNotContain("within the budget");
+
+        Path file;
+        try (Stream<Path> files = Files.list(temp)) {
+            file = files.filter(path -> path.toString().endsWith(".steps"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+        assertThat(check.words()).contains(file.getFileName().toString());
+        CliRun replay = CliRun.of("replay", design, file);
+        assertThat(replay.code()).as("%s", replay).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(replay.words()).contains("leaks in quota cannot be judged", write);
     }
 
     @Test

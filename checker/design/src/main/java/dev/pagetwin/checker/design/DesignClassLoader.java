@@ -4,6 +4,7 @@ import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.guard.GuardWriter;
 import dev.pagetwin.checker.design.lines.ClassBytes;
 import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.design.trace.LastWrites;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,6 +47,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
 
     private final LineCoverage lineCoverage = new LineCoverage();
     private volatile boolean usesJars;
+    private volatile boolean probesWrites;
 
     // "this" is used only as a ClassLoader, and that part is initialised.
     @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"})
@@ -66,6 +68,11 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     /** Returns a new loader for the same design, in which no class has been initialised yet. */
     DesignClassLoader newLoaderForSameDesign() {
         return new DesignClassLoader(designName, getURLs(), parent);
+    }
+
+    /** Adds the probes of {@link LastWrites} to the classes that are loaded from now on. */
+    void probeWrites() {
+        probesWrites = true;
     }
 
     @Override
@@ -170,7 +177,8 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
             return alreadyDefined;
         }
         byte[] withProbes = lineCoverage.withProbes(name, ClassBytes.read(file));
-        byte[] code = addGuards(name, withProbes, this, linesWithIdentityHashes::add);
+        byte[] guarded = addGuards(name, withProbes, this, linesWithIdentityHashes::add);
+        byte[] code = probesWrites ? LastWrites.withProbes(guarded) : guarded;
         return defineClass(name, code, 0, code.length);
     }
 

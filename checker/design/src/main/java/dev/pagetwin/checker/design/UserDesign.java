@@ -18,10 +18,10 @@ import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.code.FieldChange;
+import dev.pagetwin.checker.model.code.LeftoverSighting;
 import dev.pagetwin.checker.model.code.SourceFileSearch;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignParameters;
-import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -62,6 +62,8 @@ public final class UserDesign implements Design {
     private final Inspector inspector;
 
     private final UserDesignBooter booter;
+
+    private final LeftoverAdvice leftoverAdvice = new LeftoverAdvice();
 
     UserDesign(
             DesignRequest request,
@@ -381,6 +383,21 @@ public final class UserDesign implements Design {
         }
 
         @Override
+        public List<String> conditionsForExhaustiveSearch() {
+            return inspector.conditionsWithoutScratch();
+        }
+
+        @Override
+        public List<String> partsLeftOutOfExhaustiveSearch() {
+            return inspector.scratchReaders();
+        }
+
+        @Override
+        public boolean hasLeftovers() {
+            return !inspector.fieldsWithLeftovers().isEmpty();
+        }
+
+        @Override
         public List<String> notes() {
             return inspector.notes();
         }
@@ -400,14 +417,28 @@ public final class UserDesign implements Design {
         }
 
         @Override
+        public void noteRuns(LeftoverSighting runs) {
+            leftoverAdvice.note(inspector.fieldsWithLeftovers(), runs);
+        }
+
+        @Override
+        public @Nullable String stepsOfAdvice() {
+            return hasLeftovers() ? leftoverReport().stepFile() : null;
+        }
+
+        @Override
         public List<String> adviceForUntestedParts() {
-            if (inspector.fieldsWithLeftovers().isEmpty()) {
+            if (!hasLeftovers()) {
                 return List.of();
             }
-            Design strict = new UserDesign(request, loader, type, traits, booter.failingOnLeftovers());
-            List<String> lines = new ArrayList<>(Watchdog.watch(() -> LeftoverRun.describe(strict)));
+            List<String> lines = new ArrayList<>(leftoverReport().lines());
             lines.addAll(inspector.linesToAdd());
             return lines;
+        }
+
+        private LeftoverAdvice.Report leftoverReport() {
+            Design strict = new UserDesign(request, loader, type, traits, booter.failingOnLeftovers());
+            return leftoverAdvice.report(inspector.fieldsWithLeftovers(), strict, request);
         }
 
         @Override

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.inspect.LeakRuleAdapter;
 import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
-import dev.pagetwin.checker.design.lines.LeakCheckCode;
+import dev.pagetwin.checker.design.lines.QueryCode;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
@@ -27,7 +27,17 @@ final class UserDesignLoader {
     private UserDesignLoader() {}
 
     static UserDesign load(DesignRequest request) throws DesignException {
+        return load(request, request.newLoader());
+    }
+
+    /** A slow copy of the design, which can tell the line of each write. */
+    static UserDesign loadWithWriteProbes(DesignRequest request) throws DesignException {
         DesignClassLoader loader = request.newLoader();
+        loader.probeWrites();
+        return load(request, loader);
+    }
+
+    private static UserDesign load(DesignRequest request, DesignClassLoader loader) throws DesignException {
         Class<?> type = loadClass(request, loader);
         try {
             requireAllHooks(type);
@@ -44,7 +54,7 @@ final class UserDesignLoader {
     static LeakRuleAdapter leakRuleOf(Class<?> type) throws DesignException {
         DesignClassLoader loader = DesignRequest.forLoadedClass(type).newLoader();
         loader.lineCoverage().instrumentReachableClasses(type.getName(), loader::ownClassFile);
-        return new LeakRuleAdapter(type, loader.lineCoverage(), analyseLeakCheck(type, loader));
+        return new LeakRuleAdapter(type, loader.lineCoverage(), analyseQueries(type, loader));
     }
 
     private static UserDesign inspect(DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator)
@@ -55,7 +65,7 @@ final class UserDesignLoader {
         Class<? extends DesignHooks> type = sample.getClass();
         DesignTraits traits = DesignTraits.read(sample, loader.lineCoverage());
         Inspector inspector =
-                new Inspector(sample, loader.loadedClasses, loader.lineCoverage(), analyseLeakCheck(type, loader));
+                new Inspector(sample, loader.loadedClasses, loader.lineCoverage(), analyseQueries(type, loader));
         TestStaticsCheck staticsCheck = watchStaticFields(type, loader, request.testLoader());
         staticsCheck.requireUnset();
         String name = type.getSimpleName() + instantiator.argumentText();
@@ -127,12 +137,12 @@ final class UserDesignLoader {
     /**
      * The design may inherit {@code leakedTags} from a class of pagetwin, so the analysis gets all superclasses too.
      */
-    private static LeakCheckCode analyseLeakCheck(Class<?> design, DesignClassLoader loader) {
+    private static QueryCode analyseQueries(Class<?> design, DesignClassLoader loader) {
         Set<String> superclasses = new HashSet<>();
         for (Class<?> type = design; type != null; type = type.getSuperclass()) {
             superclasses.add(type.getName());
         }
-        return LeakCheckCode.analyse(
+        return QueryCode.analyse(
                 design.getName(),
                 name -> superclasses.contains(name) ? loader.classFile(name) : loader.ownClassFile(name));
     }

@@ -62,6 +62,9 @@ public class MteSpilled extends MteSwapTags {
         if (prefetched > keptAtLastScan + maxReadsSinceScan) {
             report.accept("prefetched tags that no swap-in needs");
         }
+        if (readsLeft <= 0 || readsLeft > maxReadsSinceScan) {
+            report.accept("prefetched tags, whose next scan is not due in time");
+        }
     }
 
     /** Skips a page that has tags. It may never have left the swap cache, so its slot may not be prefetched. */

@@ -13,7 +13,6 @@ import dev.pagetwin.impl.QueryWatch;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.Machine;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -74,21 +73,33 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public void leakedTags(Consumer<String> report) {
         inspector.statics.requireUnchanged();
-        if (inspector.hasLeakedTags) {
+        List<String> leaks = new ArrayList<>();
+        if (inspector.hasLeakedTags && (isScratchValid() || inspector.scratchReadByLeakCheck.isEmpty())) {
             watch.before();
-            design.leakedTags(report);
+            design.leakedTags(leaks::add);
             watch.after("leakedTags");
         }
+        leaks.forEach(report);
         if (builtInStore != null) {
             builtInStore.leakedTags(report);
         }
-        for (Field leftover : leakRule.check(report)) {
+        List<FieldChain> leftovers = leakRule.check(report);
+        if (!leaks.isEmpty()) {
+            // The leak explains the leftovers, such as a count of the leaked entries.
+            return;
+        }
+        for (FieldChain leftover : leftovers) {
             if (atBoot == null) {
-                inspector.fieldsWithLeftovers().add(leftover.getName());
-            } else if (inspector.fieldsWithLeftovers().contains(leftover.getName())) {
+                inspector.fieldsWithLeftovers().add(leftover.name());
+            } else if (inspector.fieldsWithLeftovers().contains(leftover.name())) {
                 report.accept(leakRule.describe(leftover, atBoot));
             }
         }
+    }
+
+    /** An exhaustive search jumps between states, and does not restore the {@code @Scratch} fields. */
+    private boolean isScratchValid() {
+        return snapshots == null;
     }
 
     @Override
@@ -99,7 +110,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public List<String> brokenInvariants(Machine machine) {
         List<String> broken = new ArrayList<>();
-        inspector.always.evaluate(design, machine, watch).forEach((name, holds) -> {
+        inspector.always.evaluate(design, machine, watch, isScratchValid()).forEach((name, holds) -> {
             if (!holds) {
                 broken.add(name);
             }
@@ -111,7 +122,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public Map<String, Boolean> conditionsReached(Machine machine) {
         try {
-            return inspector.sometimes.evaluate(design, machine, watch);
+            return inspector.sometimes.evaluate(design, machine, watch, isScratchValid());
         } catch (Throwable e) {
             throw inspector.refuse(
                     "a @Sometimes method fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.design.lines.QueryCode;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.QueryWatch;
@@ -32,6 +32,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -47,6 +48,7 @@ public final class Inspector {
     final DesignFields fields;
     final FieldValues values;
     final boolean hasLeakedTags;
+    final Set<String> scratchReadByLeakCheck;
     final boolean canShowStaleTags;
 
     /** The design's own classes, and those of its libraries that an instance needs. Sorted, as workers must agree. */
@@ -63,26 +65,26 @@ public final class Inspector {
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
      */
-    public Inspector(
-            DesignHooks sample, Collection<Class<?>> loadedClasses, LineCoverage bytecode, LeakCheckCode leakCheck) {
+    public Inspector(DesignHooks sample, Collection<Class<?>> loadedClasses, LineCoverage bytecode, QueryCode queries) {
         this.type = sample.getClass();
         this.statics = new StaticStateCheck(loadedClasses);
         statics.requireUnchanged();
-        this.always = new PropertyMethods(type, Always.class);
-        this.sometimes = new PropertyMethods(type, Sometimes.class);
-        this.fields = DesignFields.of(type, leakCheck);
+        this.always = new PropertyMethods(type, Always.class, queries);
+        this.sometimes = new PropertyMethods(type, Sometimes.class, queries);
+        this.fields = DesignFields.of(type, queries);
         this.values = new FieldValues(DesignSnapshots.copiedFields(sample));
         this.hasLeakedTags = DesignFields.declarerOf(type, "leakedTags", Consumer.class) != DesignHooks.class;
+        this.scratchReadByLeakCheck = queries.scratchReadByLeakCheck();
         this.canShowStaleTags = StaleTags.canBeShownIn(bytecode);
         this.userClasses = loadedClasses.stream()
                 .sorted(Comparator.comparing(Class::getName))
                 .toList();
-        if (!ReflectedClasses.hasOnlyReadableFields(type) && !leakCheck.canReport()) {
+        if (!ReflectedClasses.hasOnlyReadableFields(type) && !queries.canReportLeaks()) {
             faults.add(
                     "leaks in the superclass " + ReflectedClasses.jdkBase(type).getName()
                             + " cannot be seen; keep that in a field, or add a leakedTags");
         }
-        if (bytecode.hooksMayCall(NATIVE_ALLOCATIONS) && !leakCheck.canReport()) {
+        if (bytecode.hooksMayCall(NATIVE_ALLOCATIONS) && !queries.canReportLeaks()) {
             faults.add("leaks of native memory cannot be seen; use Arena.ofAuto(), or count it in a leakedTags");
         }
         // An object that a hook creates may be gone again at every empty state, so ask the code.
@@ -116,6 +118,37 @@ public final class Inspector {
 
     public List<String> conditionsToReach() {
         return sometimes.names();
+    }
+
+    public List<String> conditionsWithoutScratch() {
+        return sometimes.namesWithoutScratch();
+    }
+
+    /** The methods that an exhaustive search does not call, in words. */
+    public List<String> scratchReaders() {
+        List<String> readers = new ArrayList<>(always.describeScratchReaders());
+        readers.addAll(sometimes.describeScratchReaders());
+        if (!scratchReadByLeakCheck.isEmpty()) {
+            readers.add(PropertyMethods.describeScratchReader("leakedTags", scratchReadByLeakCheck));
+        }
+        return readers;
+    }
+
+    /**
+     * Gives the current hash of a field of the design in this kernel.
+     *
+     * @param name one of {@link #fieldsWithLeftovers}
+     */
+    public static Supplier<ObjectHash> hasherOf(Kernel kernel, String name) {
+        InspectedDesign inspected = (InspectedDesign) kernel.designState();
+        List<FieldChain> chains = inspected.leakRule.fieldsNamed(name);
+        return () -> {
+            @Nullable Object[] values = new Object[chains.size()];
+            for (int i = 0; i < values.length; i++) {
+                values[i] = chains.get(i).read(inspected.design());
+            }
+            return ObjectHash.exact(values, inspected.design());
+        };
     }
 
     public @Nullable String fieldWithMostValues() {
@@ -173,10 +206,12 @@ public final class Inspector {
     }
 
     public List<String> linesToAdd() {
-        return """
+        String advice = """
                 If those steps should have freed or undone that, it is a leak: fix the hook that misses it.
                 If the field is a statistic or a scratch buffer, put this before it:
                     @dev.pagetwin.impl.arch.Scratch
+                """;
+        String addMethod = """
                 If it is a pool or a cache, add this to %1$s, and count in the field itself:
                     @Override
                     public void leakedTags(java.util.function.Consumer<String> report) {
@@ -184,7 +219,15 @@ public final class Inspector {
                         int needed = ...; // what pages need: ask env().slotFree(slot) or env().pte(mm, va)
                         if (taken > needed) report.accept((taken - needed) + " entries of %2$s");
                     }
-                """.formatted(type.getSimpleName(), String.join(", ", fieldsWithLeftovers))
+                """;
+        String extendMethod = """
+                If it belongs to a pool or a cache, check %2$s in the leakedTags of %1$s too.
+                That method answers only for the fields that it reads.
+                """;
+        boolean hasOwnMethod = fields.queries().canReportLeaks()
+                && DesignFields.declarerOf(type, "leakedTags", Consumer.class) == type;
+        return (advice + (hasOwnMethod ? extendMethod : addMethod))
+                .formatted(type.getSimpleName(), String.join(", ", fieldsWithLeftovers))
                 .lines()
                 .toList();
     }

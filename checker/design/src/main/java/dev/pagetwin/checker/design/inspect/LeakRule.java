@@ -11,10 +11,13 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -26,6 +29,10 @@ final class LeakRule {
     private final DesignHooks design;
     private final DesignFields fields;
     private final long[] atBoot;
+
+    /** The hash at boot for each of {@link DesignFields#unreadInParts}. */
+    private final Map<FieldChain, Long> partsAtBoot = new LinkedHashMap<>();
+
     private final @Nullable StaleTags staleTags;
 
     /** The design must have just booted. */
@@ -36,13 +43,16 @@ final class LeakRule {
         this.atBoot = fields.state().stream()
                 .mapToLong(field -> contents(design, field).value())
                 .toArray();
+        for (FieldChain field : fields.unreadInParts(design)) {
+            partsAtBoot.put(field, field.contents(design).value());
+        }
         this.staleTags = canShowStaleTags && design instanceof ArchHooks store
                 ? new StaleTags(store, kernel.geometry(), watch)
                 : null;
     }
 
     /** Reports a leak that can be shown. Returns the leftovers that cannot be judged. */
-    List<Field> check(Consumer<String> report) {
+    List<FieldChain> check(Consumer<String> report) {
         boolean isEmpty = kernel.isEmpty();
         // Tags that are saved by slot are stale once swap is empty, which shows a leak at the step that causes it.
         boolean mayHaveStaleTags = staleTags != null
@@ -57,15 +67,39 @@ final class LeakRule {
             report.accept(leak);
             return List.of();
         }
-        leftovers.removeAll(fields.ownLeakCheck());
-        return isEmpty ? leftovers : List.of();
+        return isEmpty ? unjudged(leftovers) : List.of();
+    }
+
+    private List<FieldChain> unjudged(List<Field> leftovers) {
+        List<FieldChain> unjudged = new ArrayList<>();
+        for (Field leftover : leftovers) {
+            if (!fields.ownLeakCheck().contains(leftover)) {
+                unjudged.add(FieldChain.of(leftover));
+            }
+        }
+        partsAtBoot.forEach((field, hashAtBoot) -> {
+            if (differs(field.contents(design), hashAtBoot)) {
+                unjudged.add(field);
+            }
+        });
+        return unjudged;
+    }
+
+    /** The fields that {@link #check} can return under this name. */
+    List<FieldChain> fieldsNamed(String name) {
+        return Stream.concat(fields.state().stream().map(FieldChain::of), partsAtBoot.keySet().stream())
+                .filter(field -> field.name().equals(name))
+                .toList();
+    }
+
+    private static boolean differs(ObjectHash now, long atBoot) {
+        return now.value() != atBoot || now.unreadable() != null;
     }
 
     private List<Field> leftovers() {
         List<Field> leftovers = new ArrayList<>();
         for (int i = 0; i < atBoot.length; i++) {
-            ObjectHash now = contents(design, fields.state().get(i));
-            if (now.value() != atBoot[i] || now.unreadable() != null) {
+            if (differs(contents(design, fields.state().get(i)), atBoot[i])) {
                 leftovers.add(fields.state().get(i));
             }
         }
@@ -74,7 +108,7 @@ final class LeakRule {
 
     private @Nullable String findStaleTags(Field leftover) {
         boolean wasEmptyAtBoot = atBoot[fields.state().indexOf(leftover)] == 0;
-        boolean canBeShown = wasEmptyAtBoot && !fields.readByLeakCheck().contains(leftover);
+        boolean canBeShown = wasEmptyAtBoot && !fields.queries().leakCheckReads(leftover);
         return canBeShown && staleTags != null ? staleTags.findIn(leftover) : null;
     }
 
@@ -93,9 +127,9 @@ final class LeakRule {
         return !mayBeHidden;
     }
 
-    String describe(Field leftover, FieldSnapshot boot) {
-        String name = leftover.getName();
-        Class<?> unreadable = contents(design, leftover).unreadable();
+    String describe(FieldChain leftover, FieldSnapshot boot) {
+        String name = leftover.name();
+        Class<?> unreadable = leftover.contents(design).unreadable();
         if (unreadable != null) {
             return name + ": holds a " + unreadable.getName() + ", which pagetwin cannot look into";
         }

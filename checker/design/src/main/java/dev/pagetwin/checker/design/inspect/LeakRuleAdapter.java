@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.design.lines.QueryCode;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.QueryWatch;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -12,8 +12,8 @@ public final class LeakRuleAdapter {
     private final DesignFields fields;
     private final boolean canShowStaleTags;
 
-    public LeakRuleAdapter(Class<?> design, LineCoverage bytecode, LeakCheckCode leakCheck) {
-        fields = DesignFields.of(design, leakCheck);
+    public LeakRuleAdapter(Class<?> design, LineCoverage bytecode, QueryCode queries) {
+        fields = DesignFields.of(design, queries);
         canShowStaleTags = StaleTags.canBeShownIn(bytecode);
     }
 
@@ -29,7 +29,7 @@ public final class LeakRuleAdapter {
             @Override
             public void leakedTags(Consumer<String> report) {
                 design.leakedTags(report);
-                rule.check(report).forEach(field -> unjudged.accept(field.getName()));
+                rule.check(report).forEach(field -> unjudged.accept(field.name()));
             }
         });
     }

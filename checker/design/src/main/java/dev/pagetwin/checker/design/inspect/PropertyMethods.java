@@ -3,6 +3,7 @@ package dev.pagetwin.checker.design.inspect;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.lines.QueryCode;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.CrashRule;
 import dev.pagetwin.impl.QueryWatch;
@@ -37,8 +38,11 @@ final class PropertyMethods {
 
     private final Class<? extends Annotation> annotation;
 
+    /** For each property that reads any, its {@code @Scratch} fields. */
+    private final Map<String, Set<String>> scratchRead = new TreeMap<>();
+
     /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
-    PropertyMethods(Class<?> design, Class<? extends Annotation> annotation) {
+    PropertyMethods(Class<?> design, Class<? extends Annotation> annotation, QueryCode queries) {
         this.annotation = annotation;
         for (Method method : findAnnotated(design, annotation)) {
             String name = Character.toUpperCase(method.getName().charAt(0))
@@ -57,6 +61,10 @@ final class PropertyMethods {
                         + "this name, expected one of up to 60 letters and digits that no other property has");
             }
             method.setAccessible(true);
+            Set<String> scratch = queries.scratchReadBy(method);
+            if (!scratch.isEmpty()) {
+                scratchRead.put(name, scratch);
+            }
         }
     }
 
@@ -92,15 +100,36 @@ final class PropertyMethods {
         return List.copyOf(methods.keySet());
     }
 
-    Map<String, Boolean> evaluate(Object design, Machine machine, QueryWatch watch) {
+    List<String> namesWithoutScratch() {
+        return methods.keySet().stream()
+                .filter(name -> !scratchRead.containsKey(name))
+                .toList();
+    }
+
+    /** Each property that reads a {@code @Scratch} field, in words. */
+    List<String> describeScratchReaders() {
+        List<String> readers = new ArrayList<>();
+        scratchRead.forEach((name, fields) ->
+                readers.add(describeScratchReader("@" + annotation.getSimpleName() + " " + name, fields)));
+        return readers;
+    }
+
+    static String describeScratchReader(String reader, Set<String> fields) {
+        return reader + ", which reads @Scratch " + String.join(", ", fields);
+    }
+
+    /** @param isScratchValid if false, the properties that read such a field are left out */
+    Map<String, Boolean> evaluate(Object design, Machine machine, QueryWatch watch, boolean isScratchValid) {
         if (methods.isEmpty()) {
             return Map.of();
         }
         Map<String, Boolean> results = new LinkedHashMap<>();
         methods.forEach((name, method) -> {
-            watch.before();
-            results.put(name, holds(name, method, design, machine));
-            watch.after(method.getName());
+            if (isScratchValid || !scratchRead.containsKey(name)) {
+                watch.before();
+                results.put(name, holds(name, method, design, machine));
+                watch.after(method.getName());
+            }
         });
         return results;
     }

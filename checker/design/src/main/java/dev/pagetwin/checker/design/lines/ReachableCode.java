@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.FieldNode;
 
 /**
  * Finds the methods that a design can reach, in the user's class files and without loading them. If an object is
@@ -21,6 +22,8 @@ import org.objectweb.asm.tree.ClassNode;
  */
 final class ReachableCode {
     record ClassFile(byte[] bytes, ClassNode type) {}
+
+    record DeclaredField(String owner, FieldNode node) {}
 
     /** Finds the class file for a name such as {@code example.BySlot}; gives null if the class is not the user's. */
     private final Function<String, @Nullable URL> classpath;
@@ -85,6 +88,16 @@ final class ReachableCode {
     Stream<DesignMethod> resolve(String type, String signature) {
         return declaredAndInheritedMethods(type)
                 .filter(method -> method.signature().equals(signature))
+                .limit(1);
+    }
+
+    /** An instruction names a field by the type of its receiver, which may inherit it. Empty if it is not the user's. */
+    Stream<DeclaredField> resolveField(String type, String name) {
+        Stream<DeclaredField> declared = findClassFile(type).stream()
+                .flatMap(file -> file.type().fields.stream())
+                .filter(field -> field.name.equals(name))
+                .map(field -> new DeclaredField(type, field));
+        return Stream.concat(declared, supertypes(type).flatMap(parent -> resolveField(parent, name)))
                 .limit(1);
     }
 

@@ -8,12 +8,16 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.code.DesignScope;
+import dev.pagetwin.checker.model.code.LeftoverSighting;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -132,7 +136,7 @@ final class CheckRounds {
             // A file's steps are not shrunk for this bug, so one short turn may give a clearer counterexample.
             failure = shrink(budgeted.runFirst(RunSchedule.FIRST_SHORT_RUNS));
         } else {
-            failure = isFullSelfTest ? runRounds() : shrink(budgeted.runToEnd());
+            failure = isFullSelfTest ? runRounds() : shrink(runToEndOrLeftover());
         }
 
         if (!seededFiles.isEmpty()) {
@@ -162,6 +166,30 @@ final class CheckRounds {
         return CexFiles.listTestsBelow(Counterexamples.directory(), CexFiles.REPLAYED).stream()
                 .filter(file -> named.stream().noneMatch(other -> Inputs.isSameFile(file, other)))
                 .toList();
+    }
+
+    /** A leak that cannot be judged rules out a PASS, so the search ends with the round that has seen it. */
+    private @Nullable FailingRun runToEndOrLeftover() {
+        if (chosenDesign == null) {
+            return budgeted.runToEnd();
+        }
+        DesignScope scope = chosenDesign.scope();
+        FailingRun found;
+        long runs = RunSchedule.RUNS_BEFORE_EXHAUSTIVE;
+        do {
+            found = budgeted.runFirst(runs);
+            runs *= 2;
+        } while (found == null && !scope.hasLeftovers() && !budgeted.isSpent());
+        if (found == null && !scope.hasLeftovers()) {
+            found = budgeted.runToEnd();
+        }
+        long steps = Math.max(1, search.coverage().steps());
+        scope.noteRuns(new LeftoverSighting.InSearch(presets(), context.seed(), steps));
+        return found;
+    }
+
+    private List<Preset> presets() {
+        return PresetSelection.expandNames("--preset", settings.presets());
     }
 
     private @Nullable ShrunkFailure runRounds() {

@@ -106,7 +106,7 @@ public record ExhaustiveCheck(
      * Leaves the design's {@code @Sometimes} conditions to the suite's random search, since they may need other
      * presets.
      */
-    private static RunResult resultForJUnit(ExhaustiveRunner.Outcome outcome) {
+    private RunResult resultForJUnit(ExhaustiveRunner.Outcome outcome) {
         RunResult result = outcome.result();
         List<TestResult> tests = result.tests().stream()
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES_RESULT_NAME))
@@ -115,6 +115,7 @@ public record ExhaustiveCheck(
         parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
         // A JUnit test prints only the conclusion, so the conclusion must also name the rules that need review.
         parts.addAll(DesignCoverage.reviewNotes(outcome.rulesForReview()));
+        parts.addAll(DesignCoverage.notesOnExhaustiveSearch(design));
         return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
     }
 

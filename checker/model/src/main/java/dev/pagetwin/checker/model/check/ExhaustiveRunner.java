@@ -185,7 +185,7 @@ final class ExhaustiveRunner {
     }
 
     private List<TestResult> testResults(ExploreReport report, @Nullable Counterexample cex, FailureWriter writer) {
-        List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
+        List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design, context));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));
         }
@@ -227,6 +227,7 @@ final class ExhaustiveRunner {
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
+                .add(Heading.NOT_TESTED, design.scope().partsLeftOutOfExhaustiveSearch())
                 // This command runs a model, and never Linux's own code.
                 .add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
@@ -280,6 +281,7 @@ final class ExhaustiveRunner {
         notes.addAll(DesignPresets.notes(check.selectedPresets(), design));
         notes.addAll(notesOnOtherChoices(rows));
         notes.addAll(DesignCoverage.notes(design, failed));
+        notes.addAll(DesignCoverage.notesOnExhaustiveSearch(design));
         return notes;
     }
 

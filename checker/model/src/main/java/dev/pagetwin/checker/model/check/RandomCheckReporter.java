@@ -62,7 +62,7 @@ record RandomCheckReporter(
         List<String> summaryLines = settings.verbose()
                 ? verboseLines(report)
                 : briefLines(report, conclusion, progress.describeOmissions(), linesOfCaller);
-        tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
+        tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design, context));
 
         CheckReport.Failure failure = report.failure();
         List<RunPage.CexLink> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
@@ -114,7 +114,8 @@ record RandomCheckReporter(
                 failure == null ? null : failure.forReport(),
                 System.nanoTime() - startNanos,
                 /* interrupted= */ context.stop().shouldStop(),
-                untested);
+                untested,
+                design.scope().hasLeftovers());
     }
 
     /** The random search begins by replaying the seeded bugs that apply. Count those too. */

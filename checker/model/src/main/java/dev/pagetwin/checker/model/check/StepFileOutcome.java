@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.code.LeftoverSighting;
 import dev.pagetwin.checker.model.script.steps.BadLine;
 import dev.pagetwin.checker.model.script.steps.LineResults;
 import dev.pagetwin.checker.model.script.steps.StepFile;
@@ -79,6 +80,7 @@ public sealed interface StepFileOutcome {
         if (run.hasFailed()) {
             return new Diverged(bounds, run.replayFailure(design), taken.lines(), /* inCleanup= */ true);
         }
+        design.scope().noteRuns(new LeftoverSighting.InRun(bounds, List.copyOf(run.ops())));
         // Run the file's steps once more, so that the user sees what the design prints.
         Run.showOutput(bounds, design, compare, ownSteps.ops());
         LineResults.WrongResult wrong = taken.lines().wrongResult();

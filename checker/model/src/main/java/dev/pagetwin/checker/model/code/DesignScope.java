@@ -14,6 +14,16 @@ public interface DesignScope {
         return List.of();
     }
 
+    /** Those of {@link #conditionsToReach} that an exhaustive search can evaluate. */
+    default List<String> conditionsForExhaustiveSearch() {
+        return conditionsToReach();
+    }
+
+    /** Whether a run has left a field unlike at boot, with no page in use. This is one of {@link #untestedParts}. */
+    default boolean hasLeftovers() {
+        return false;
+    }
+
     /** If there are any, a check without a failure is INCONCLUSIVE. */
     default List<String> untestedParts() {
         return List.of();
@@ -21,12 +31,25 @@ public interface DesignScope {
 
     // ---- answers that are only printed
 
+    /** Tells what has just run, so that the advice can repeat it if it has shown a new leftover. */
+    default void noteRuns(LeftoverSighting runs) {}
+
+    /** The run that {@link #adviceForUntestedParts} shows, as a step file. Null if it shows none. */
+    default @Nullable String stepsOfAdvice() {
+        return null;
+    }
+
     default List<String> adviceForUntestedParts() {
         return List.of();
     }
 
     /** A PASS lists these as "not tested". */
     default List<String> minorUntestedParts() {
+        return List.of();
+    }
+
+    /** An exhaustive search lists these as "not tested" too. */
+    default List<String> partsLeftOutOfExhaustiveSearch() {
         return List.of();
     }
 

@@ -84,6 +84,6 @@ public record ExplorationSettings(
     }
 
     public List<String> designConditions() {
-        return design == null ? List.of() : design.scope().conditionsToReach();
+        return design == null ? List.of() : design.scope().conditionsForExhaustiveSearch();
     }
 }

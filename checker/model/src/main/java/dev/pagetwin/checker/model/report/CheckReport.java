@@ -30,6 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param suiteText null if the suite did not run
  * @param untested further gaps, such as changed lines of a patch that never ran
+ * @param endedAtLeftover whether a leak that cannot be judged has ended the search, so that no budget is to blame
  */
 public record CheckReport(
         String design,
@@ -46,7 +47,8 @@ public record CheckReport(
         @Nullable Failure failure,
         long nanos,
         boolean interrupted,
-        List<String> untested) {
+        List<String> untested,
+        boolean endedAtLeftover) {
     private static final int MAX_NAMES_IN_MESSAGE = 8;
 
     public record Failure(String preset, String file, Counterexample counterexample) {}
@@ -147,7 +149,7 @@ public record CheckReport(
         }
         List<String> reasons = new ArrayList<>(untested);
         List<String> missed = neverReached();
-        if (!missed.isEmpty()) {
+        if (!missed.isEmpty() && !endedAtLeftover) {
             reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, missed));
         }
         if (!replayed.bugsNotReproduced().isEmpty()) {

@@ -20,7 +20,10 @@ public interface OwnProperties {
         return null;
     }
 
-    /** Whether each of {@link DesignScope#conditionsToReach} holds now, by name and in that order. */
+    /**
+     * Whether each of {@link DesignScope#conditionsToReach} holds now, by name and in that order. An
+     * exhaustive search gets only {@link DesignScope#conditionsForExhaustiveSearch}.
+     */
     default Map<String, Boolean> conditionsReached(Machine machine) {
         return Map.of();
     }

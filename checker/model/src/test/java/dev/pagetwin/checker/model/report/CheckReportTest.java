@@ -40,7 +40,8 @@ class CheckReportTest {
                 null,
                 1_000_000,
                 /* interrupted= */ false,
-                List.of());
+                List.of(),
+                /* endedAtLeftover= */ false);
     }
 
     /** Returns coverage in which everything was reached once, except the named operations. */

@@ -73,12 +73,15 @@ public final class EagerBlockHooks extends MteSwapTags implements TagStorageHook
         }
     }
 
-    /** Answers for {@link #dirty} too, which outlives the pages but has only a bit for each block. */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         if (IntStream.of(users).sum() > users.length) {
             report.accept("more users of blocks than there are frames");
+        }
+        // These bits outlive the pages, but there is only one for each block.
+        if (dirty.length() > users.length) {
+            report.accept("a dirty block beyond the last frame");
         }
     }
 }

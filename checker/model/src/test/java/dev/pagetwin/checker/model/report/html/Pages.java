@@ -109,7 +109,8 @@ public final class Pages {
                 null,
                 0,
                 /* interrupted= */ false,
-                List.of());
+                List.of(),
+                /* endedAtLeftover= */ false);
         return CheckPage.of(report, List.of(), new Throughput());
     }
 
