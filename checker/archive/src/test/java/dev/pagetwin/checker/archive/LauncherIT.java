@@ -262,6 +262,6 @@ class LauncherIT {
         String printed = sh("PAGETWIN_JAVA_OPTS=-Dflags bash checker/pagetwin " + command)
                 .out();
         // The cache may become ready between two runs.
-        return printed.substring(printed.indexOf('[')).replaceFirst("-XX:AOTCache=[^,]*, ", "");
+        return printed.substring(printed.indexOf('[')).replaceAll("-XX:(-?AOT|\\+UnlockDiagnostic)[^,]*, ", "");
     }
 }
