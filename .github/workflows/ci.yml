@@ -27,10 +27,10 @@ jobs:
           apt-get update -qq
           apt-get install -qq -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
       - run: .ci/run implementation
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: counterexamples
@@ -47,7 +47,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - *git
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
       - run: .ci/run tests
 
@@ -59,7 +59,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - *git
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
       - run: .ci/run static
 
@@ -73,11 +73,11 @@ jobs:
     timeout-minutes: 90
     steps:
       - *git
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
       # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the
       # indexes of searches.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cache/pagetwin/kernel/qemu
@@ -98,7 +98,7 @@ jobs:
       matrix:
         os: [macos-15, windows-2025]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
       - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik,checker/linux/jqwik -am verify
         shell: bash
@@ -112,13 +112,15 @@ jobs:
     timeout-minutes: 360
     steps:
       - *git
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/java
-      - uses: gradle/actions/setup-gradle@v5
+      - uses: gradle/actions/setup-gradle@v6
         with:
-          gradle-version: 9.3.1
+          gradle-version: 9.9.2
+          # The default provider is proprietary, with terms of its own.
+          cache-provider: basic
       - run: .ci/nightly
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: nightly-counterexamples

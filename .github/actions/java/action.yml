@@ -3,12 +3,12 @@ description: Installs Java 25 and Maven 3.10, and caches Maven's downloads.
 runs:
   using: composite
   steps:
-    - uses: actions/setup-java@v5
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: 25
     # Each job has a cache of its own. A shared one would keep only the downloads of the job that ends first.
-    - uses: actions/cache@v5
+    - uses: actions/cache@v6
       with:
         path: ~/.m2/repository
         key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}

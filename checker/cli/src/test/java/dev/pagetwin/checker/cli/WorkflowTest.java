@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 class WorkflowTest {
     private static final Path ROOT = Counterexamples.directory().resolveSibling("");
 
-    /** The first version of each action that runs on Node 24. */
-    private static final Map<String, Integer> ON_NODE_24 = Map.of(
-            "actions/checkout", 5,
-            "actions/setup-java", 5,
-            "actions/cache", 5,
-            "actions/upload-artifact", 6,
-            "gradle/actions/setup-gradle", 5);
+    /** The oldest version of each action that the workflow and the manual may name. */
+    private static final Map<String, Integer> OLDEST = Map.of(
+            "actions/checkout", 7,
+            "actions/setup-java", 6,
+            "actions/cache", 6,
+            "actions/upload-artifact", 7,
+            "gradle/actions/setup-gradle", 6);
 
     @Test
     void everyContainerGetsGitBeforeTheCheckout() throws IOException {
@@ -34,7 +34,7 @@ class WorkflowTest {
     }
 
     @Test
-    void noActionRunsOnNode20() throws IOException {
+    void noActionIsOutdated() throws IOException {
         for (String file :
                 List.of(".github/workflows/ci.yml", ".github/actions/java/action.yml", "checker/docs/ci.md")) {
             assertThat(Pattern.compile("uses: (\\S+)@v(\\d+)")
@@ -43,7 +43,7 @@ class WorkflowTest {
                     .isNotEmpty()
                     .allSatisfy(use -> assertThat(Integer.parseInt(use.group(2)))
                             .as(use.group())
-                            .isGreaterThanOrEqualTo(ON_NODE_24.get(use.group(1))));
+                            .isGreaterThanOrEqualTo(OLDEST.get(use.group(1))));
         }
     }
 }
