@@ -437,8 +437,7 @@ class ExampleTest {
                 field,
                 field + "public boolean reservesAtAllocation(int head, int pages) { return false; }",
                 temp);
-        CliRun result =
-                CliRun.of("check", "--design=example.CountedBlocks", "--classpath", temp, "--for=1s", "--out", temp);
+        CliRun result = CliRun.of("check", "--design=example.CountedBlocks", "--classpath", temp, "--out", temp);
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
     }
 }

@@ -130,15 +130,6 @@ class TargetOptionsTest {
                 .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile");
     }
 
-    /** Every machine is too slow for one millisecond. */
-    @Test
-    @Tag("slow")
-    void aSlowMachineDoesNotMakeCheckIncomplete() {
-        CliRun result = CliRun.of("check", "--for", "1ms", "--seed", 1, "--verbose");
-        assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
-        assertThat(result.words()).contains("steps past the budget");
-    }
-
     @Test
     void noCommandDeclaresAnOptionThatItCouldOnlyReject() {
         assertThat(CliRun.parser().getSubcommands().values())

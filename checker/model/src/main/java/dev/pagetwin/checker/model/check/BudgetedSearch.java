@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -26,13 +27,17 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the random search until a new failure, or the end of its budget. It is extended while something is untested, and
- * after a mere difference of states, since a crash or a violated property makes a clearer report.
+ * Runs the random search until a new failure, or the end of its budget. Once it has run the default's steps, it is
+ * extended while something is untested. It is also extended after a mere difference of states, since a crash or a
+ * violated property makes a clearer report.
  */
 final class BudgetedSearch {
     private static final long STEPS_PER_EXTENSION = 5_000;
 
     private static final int MAX_EXTENSIONS = 60;
+
+    /** Counting the default's steps plans the exhaustive runs, which would take longer than a shorter search. */
+    private static final long STEPS_WORTH_PLANNING = 10_000;
 
     private static final String CHART_LABEL = "all presets";
 
@@ -140,13 +145,30 @@ final class BudgetedSearch {
     }
 
     private boolean mayExtend() {
-        boolean userHasSetSteps = context.budget().steps() != null;
-        return !userHasSetSteps
-                && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
-                && !context.stop().shouldStop();
+        return !context.stop().shouldStop() && !wasCutShort() && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION;
     }
 
-    /** Keeps an unlucky seed or a slow host from leaving something untested. */
+    /** Whether {@code --steps} or {@code --for} has ended the search before the default budget would. */
+    private boolean wasCutShort() {
+        long steps = search.coverage().steps();
+        // The first comparison spares a short search the planning of the exhaustive runs.
+        return !context.budget().equals(Budget.DEFAULT)
+                && (steps < schedule.defaultRandomSteps() || steps < schedule.defaultSteps());
+    }
+
+    /** The budget that is extended over the gaps. Null without a gap, or if this search had that budget. */
+    @Nullable
+    String budgetNeeded() {
+        if (context.stop().shouldStop() || !wasCutShort() || !untested.hasGap()) {
+            return null;
+        }
+        if (search.coverage().steps() < STEPS_WORTH_PLANNING) {
+            return "the default budget";
+        }
+        return "the default budget, or at least --steps " + schedule.defaultSteps();
+    }
+
+    /** Keeps an unlucky seed from leaving something untested. */
     private @Nullable FailingRun extendForUntested() {
         extraSteps += STEPS_PER_EXTENSION;
         List<Preset> presets = untested.presetsForMissingOperations(schedule.presets());

@@ -103,6 +103,7 @@ record RandomCheckReporter(
                 design.name(),
                 context.seed(),
                 findings.budgeted().describeBudget(),
+                failure == null ? findings.budgeted().budgetNeeded() : null,
                 checksChosenDesign ? withBugRuns(fileCounts, findings.schedule(), search) : fileCounts,
                 progress.describeStressRuns(),
                 progress.describeExhaustiveRuns(),

@@ -28,6 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The outcome of {@code check}, and its verdict. A check without a failure passes only if it has no gaps: things that
  * it should have covered and did not, such as an operation that never ran.
  *
+ * @param budgetNeeded the budget to advise for what was never reached; null if a larger one may not help
  * @param suiteText null if the suite did not run
  * @param untested further gaps, such as changed lines of a patch that never ran
  * @param endedAtLeftover whether a leak that cannot be judged has ended the search, so that no budget is to blame
@@ -36,6 +37,7 @@ public record CheckReport(
         String design,
         long seed,
         String budgetText,
+        @Nullable String budgetNeeded,
         ReplaySummary replayed,
         String stressRunsText,
         String exhaustedCasesText,
@@ -150,7 +152,8 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>(untested);
         List<String> missed = neverReached();
         if (!missed.isEmpty() && !endedAtLeftover) {
-            reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, missed));
+            String advice = budgetNeeded == null ? "" : "; use " + budgetNeeded;
+            reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, missed) + advice);
         }
         if (!replayed.bugsNotReproduced().isEmpty()) {
             reasons.add("bugs without a counterexample: "

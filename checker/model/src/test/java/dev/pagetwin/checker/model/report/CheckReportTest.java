@@ -29,6 +29,7 @@ class CheckReportTest {
                 "mte",
                 0,
                 "37 steps",
+                /* budgetNeeded= */ null,
                 replayed,
                 "none",
                 "nothing",

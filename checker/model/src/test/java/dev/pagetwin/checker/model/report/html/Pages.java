@@ -98,6 +98,7 @@ public final class Pages {
                 "mte",
                 0,
                 "0 steps",
+                /* budgetNeeded= */ null,
                 new ReplaySummary(0, 0, List.of(), Map.of(), /* ranOnChosenDesign= */ false, Map.of()),
                 "none",
                 "nothing",
