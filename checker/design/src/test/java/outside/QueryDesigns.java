@@ -30,7 +30,7 @@ public final class QueryDesigns {
         }
     }
 
-    /** Its leakedTags reads a field of the same name in another class. */
+    /** Has a leakedTags that reads a field of the same name in another class. */
     public static class ReadsNamesake extends Mapped {
         private final Limit limit = new Limit(Integer.MAX_VALUE);
         private int quota;
@@ -163,7 +163,7 @@ public final class QueryDesigns {
         }
     }
 
-    /** Its false invariant only uses a scratch buffer. */
+    /** Has a false invariant that only uses a scratch buffer. */
     public static class ChecksInBuffer extends AuditsStatistics {
         @Scratch
         private byte[] buffer;

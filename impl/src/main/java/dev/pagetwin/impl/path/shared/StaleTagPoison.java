@@ -90,8 +90,9 @@ public final class StaleTagPoison {
             // The tags from 1 to below the highest.
             int unused = (1 << highestTag) - 1 & ~1 & ~inUse[granule];
             if ((tag != 0 || !keepsZeros) && (unused & 1 << tag) == 0) {
+                int next = tag < highestTag ? tag + 1 : Math.min(1, highestTag);
                 int highestUnused = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(unused);
-                NibbleTags.set(packed, /* base= */ 0, granule, unused == 0 ? tag % highestTag + 1 : highestUnused);
+                NibbleTags.set(packed, /* base= */ 0, granule, unused == 0 ? next : highestUnused);
             }
         }
         frames.replaceStaleTags(pfn, packed);

@@ -34,7 +34,7 @@ public final class QueryCode {
     private final ReachableCode code;
     private final List<DesignMethod> leakedTags;
 
-    /** Such as {@code example/Pool.taken}. */
+    /** A field is named like {@code example/Pool.taken}. */
     private final Set<String> readByLeakCheck = new HashSet<>();
 
     private record Read(ReachableCode.DeclaredField field, boolean isOverwritten) {}

@@ -91,7 +91,7 @@ final class ReachableCode {
                 .limit(1);
     }
 
-    /** An instruction names a field by the type of its receiver, which may inherit it. Empty if it is not the user's. */
+    /** An instruction names a field by its receiver's type, which may inherit it. Empty if it is not the user's. */
     Stream<DeclaredField> resolveField(String type, String name) {
         Stream<DeclaredField> declared = findClassFile(type).stream()
                 .flatMap(file -> file.type().fields.stream())

@@ -14,7 +14,7 @@ public interface DesignScope {
         return List.of();
     }
 
-    /** Those of {@link #conditionsToReach} that an exhaustive search can evaluate. */
+    /** The {@link #conditionsToReach} that an exhaustive search can evaluate. */
     default List<String> conditionsForExhaustiveSearch() {
         return conditionsToReach();
     }

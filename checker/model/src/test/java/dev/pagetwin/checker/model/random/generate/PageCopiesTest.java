@@ -64,7 +64,10 @@ class PageCopiesTest {
         for (Class<?> caller : List.of(ForkCopy.class, Cow.Copy.class, Migrate.Copy.class, Collapse.Copy.class)) {
             for (int place = 0; place < 3; place++) {
                 expected.add(describe(caller, /* hasTags= */ false, /* mte= */ false, place));
-                expected.add(describe(caller, /* hasTags= */ true, /* mte= */ false, place));
+                // A pin needs a write, which copies a page of a folio that another process has shared.
+                if (caller != ForkCopy.class || place == 0) {
+                    expected.add(describe(caller, /* hasTags= */ true, /* mte= */ false, place));
+                }
                 expected.add(describe(caller, /* hasTags= */ true, /* mte= */ true, place));
                 // COW and collapse need a VMA that allows access, and such a one has given the page tags.
                 if (caller == ForkCopy.class || caller == Migrate.Copy.class) {
