@@ -99,7 +99,7 @@ class RefinementOfDesignsTest {
         "NeverFrees, tiny-sync, NoLeakedTagStorage",
         "Throws, tiny-sync, HooksReturn",
         "WithProperties, tiny-swap, AtMostOneRecord",
-        "AddsAField, tiny-sync, ProgramReadsItsTags",
+        "AddsAField, tiny-sync, NoLostTags",
         "mte-2020-fixed, tiny-swap-in-free, ProgramReadsItsTags"
     })
     @Tag("slow")
