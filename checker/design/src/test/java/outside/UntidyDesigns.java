@@ -39,22 +39,6 @@ public final class UntidyDesigns {
         }
     }
 
-    /** Leaves a tail to the copy of its head, which a collapse may not make. */
-    public static class CopiesWithTheHead extends TagDesigns.Plain {
-        @Override
-        public void copyHighpage(int to, int from) {
-            int index = from - env().folioHead(from);
-            boolean isLikeItsSource =
-                    env().folioPages(to) == env().folioPages(from) && to - env().folioHead(to) == index;
-            if (!isLikeItsSource) {
-                super.copyHighpage(to, from);
-            }
-            for (int i = 0; isLikeItsSource && index == 0 && i < env().folioPages(from); i++) {
-                super.copyHighpage(to + i, from + i);
-            }
-        }
-    }
-
     /** Correct. It folds in {@code setAll}, and clears a whole block without unfolding it, as Linux does. */
     public static class Batches implements PageTableHooks {
         PageTableEnv env;

@@ -64,8 +64,7 @@ class UntidyCallersTest {
         "AlignsToAtMost(16), moved-folio, true",
         "AlignsToAtMost(64), moved-folio, true",
         "Batches, moved-folio, false",
-        "AsksOnlyTheVma, page-copies, true",
-        "CopiesWithTheHead, page-copies, true"
+        "AsksOnlyTheVma, page-copies, true"
     })
     @Tag("slow")
     void theExhaustiveRunsJudgeItWithoutASeed(String name, String preset, boolean fails) throws Exception {

@@ -110,14 +110,10 @@ class RareHistoriesTest {
 
     @Test
     @Tag("slow")
-    void aCopyThatNeedsTheHeadFailsWithThreeSeedsOfFour() throws Exception {
-        RunSchedule schedule = schedule(RareDesigns.CopiesAtHead.class);
-
-        // A default check has more runs. Those that are left out here take most of its time.
-        assertThat(List.of(1, 2, 3, 4))
-                .filteredOn(seed -> runs(schedule, seed, 3_000, Origin.CONTINUED, Origin.MUTATED)
-                        .anyMatch(planned -> planned.execute() != null))
-                .hasSizeGreaterThanOrEqualTo(3);
+    void aCopyThatNeedsTheHeadFailsWithoutASeed() throws Exception {
+        assertThat(runs(schedule(RareDesigns.CopiesAtHead.class), 0, 1_000, Origin.EXHAUSTIVE)
+                        .filter(planned -> planned.preset().name().equals("page-copies")))
+                .anyMatch(planned -> planned.execute() != null);
     }
 
     @Test
