@@ -213,8 +213,8 @@ class DesignErrorsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 6,227",
-                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 9,033"
+                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 5,527",
+                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 6,996"
             })
     void exploreCopiesEclipseCollectionsOfBuffers(String type, String initial, String insert, String states)
             throws IOException {

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,6 +91,14 @@ class FieldsOfQueriesTest {
     void aSingleRunStillChecksWhatReadsScratchFields() throws Exception {
         assertThat(swapOutAndCleanUp(design("MiscountsStatistics")).divergence().broken())
                 .contains("Balances");
+    }
+
+    @Test
+    void aSavedAndRestoredStateKeepsItsScratchFields() throws Exception {
+        LiveRun run = CompiledDesigns.take(design("MiscountsStatistics"), Compare.REFINEMENT, CompiledDesigns.SWAP_OUT);
+        assertThat(run.take(new Bulk.Snapshot())).isTrue();
+        Cleanup.appendTo(run);
+        assertThat(run.divergence().broken()).contains("Balances");
     }
 
     @Test

@@ -43,6 +43,9 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     /** Lazy: a random test takes no snapshot, and so works for a design that cannot be copied. */
     private @MonotonicNonNull DesignSnapshots snapshots;
 
+    /** An exhaustive search jumps between states, and does not restore the {@code @Scratch} fields. */
+    private boolean isScratchValid = true;
+
     InspectedDesign(
             Inspector inspector,
             Kernel kernel,
@@ -74,7 +77,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     public void leakedTags(Consumer<String> report) {
         inspector.statics.requireUnchanged();
         List<String> leaks = new ArrayList<>();
-        if (inspector.hasLeakedTags && (isScratchValid() || inspector.scratchReadByLeakCheck.isEmpty())) {
+        if (inspector.hasLeakedTags && (isScratchValid || inspector.scratchReadByLeakCheck.isEmpty())) {
             watch.before();
             design.leakedTags(leaks::add);
             watch.after("leakedTags");
@@ -97,9 +100,11 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         }
     }
 
-    /** An exhaustive search jumps between states, and does not restore the {@code @Scratch} fields. */
-    private boolean isScratchValid() {
-        return snapshots == null;
+    @Override
+    public void revisitStates(Runnable work) {
+        boolean wasValid = isScratchValid;
+        work.run();
+        isScratchValid = wasValid;
     }
 
     @Override
@@ -110,7 +115,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public List<String> brokenInvariants(Machine machine) {
         List<String> broken = new ArrayList<>();
-        inspector.always.evaluate(design, machine, watch, isScratchValid()).forEach((name, holds) -> {
+        inspector.always.evaluate(design, machine, watch, isScratchValid).forEach((name, holds) -> {
             if (!holds) {
                 broken.add(name);
             }
@@ -122,7 +127,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public Map<String, Boolean> conditionsReached(Machine machine) {
         try {
-            return inspector.sometimes.evaluate(design, machine, watch, isScratchValid());
+            return inspector.sometimes.evaluate(design, machine, watch, isScratchValid);
         } catch (Throwable e) {
             throw inspector.refuse(
                     "a @Sometimes method fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
@@ -153,6 +158,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public void load(long[] saved) {
         HangDetector.resetBudget(kernel.geometry());
+        isScratchValid = false;
         long[] words = LockOrderWords.withoutOrders(saved);
         int designAt = 1 + (int) words[0];
         if (builtInStore != null) {

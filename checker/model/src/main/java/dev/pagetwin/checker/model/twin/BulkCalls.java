@@ -63,7 +63,8 @@ final class BulkCalls {
             case Bulk.Swapoff call ->
                 bulk.swapoff(call.device().index(), call.page().index());
             case Bulk.Snapshot _ -> {
-                testSnapshots();
+                OwnProperties design = kernel.designState() instanceof OwnProperties own ? own : OwnProperties.NONE;
+                design.revisitStates(this::testSnapshots);
                 yield ResultCode.OK;
             }
         };

@@ -33,6 +33,11 @@ public interface OwnProperties {
         return false;
     }
 
+    /** Runs work that restores snapshots, but takes no step and ends in the state where it began. */
+    default void revisitStates(Runnable work) {
+        work.run();
+    }
+
     /** Counts the current values for {@link DesignScope#fieldWithMostValues}. */
     default void countFieldValues() {}
 }
