@@ -179,7 +179,10 @@ final class CheckRounds {
         do {
             found = budgeted.runFirst(runs);
             runs *= 2;
-        } while (found == null && !scope.hasLeftovers() && !budgeted.isSpent());
+        } while (found == null
+                && !scope.hasLeftovers()
+                && !budgeted.isSpent()
+                && !context.stop().shouldStop());
         if (found == null && !scope.hasLeftovers()) {
             found = budgeted.runToEnd();
         }
