@@ -62,7 +62,7 @@ class SourceTest {
     void exhaustiveSearchVisitsEveryState() throws Exception {
         CliRun result =
                 LinuxCli.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
-        assertThat(result.out()).containsPattern("all of 28,688 states ");
+        assertThat(result.out()).containsPattern("all of 38,639 states ");
     }
 
     @Test
