@@ -49,7 +49,10 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             return outputs.serve(
-                    this, designs, selected -> ServedModelLoader.openFile(file, selected, comparison.of(selected)));
+                    this,
+                    designs,
+                    selected -> ServedModelLoader.openFile(
+                            file, selected, comparison.of(selected), this::printUnreadParts));
         }
         Path requiredFile = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(requiredFile);

@@ -79,11 +79,14 @@ public final class StepShow {
         ServedModelLoader.rejectKernelTests(input);
         if (StepFileRunner.isStepFile(input)) {
             showStepFile(input, replayArgument, selected == null ? Designs.reference() : selected, compare);
-        } else if (json && !writesFiles()) {
+            return ExitCode.PASS;
+        }
+        if (json && !writesFiles()) {
             command.printJson(CexJson.of(input.parseSteps().counterexample()));
         } else {
             showCounterexample(input.parseSteps(), replayArgument, selected);
         }
+        command.printUnreadParts(input);
         return ExitCode.PASS;
     }
 

@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -168,6 +170,54 @@ class InputsTest {
         expect(replay(temp), ExitCode.BAD_INPUT, "t.mbox.gz:1:1");
         Files.write(file, MailboxesTest.gzip(new byte[2 * CexLimits.MAX_FILE_BYTES]));
         expect(replay(temp), ExitCode.BAD_INPUT, "more than 16777216 bytes");
+    }
+
+    @Test
+    void bytesAfterGzipDataAreRefused() throws IOException {
+        byte[] second = (MAIL + stale()).getBytes(StandardCharsets.UTF_8);
+        byte[] packed = MailboxesTest.gzip(second);
+        Path file = temp.resolve("t.mbox.gz");
+        for (byte[] rest : List.of(second, Arrays.copyOf(packed, 1), Arrays.copyOf(packed, 6), packed)) {
+            Files.write(file, MailboxesTest.gzip((MAIL + cex()).getBytes(StandardCharsets.UTF_8)));
+            Files.write(file, rest, StandardOpenOption.APPEND);
+            if (Arrays.equals(rest, packed)) {
+                expect(replay(file), ExitCode.FAIL, "t.mbox.gz#2: FAIL");
+            } else {
+                expect(replay(file), ExitCode.BAD_INPUT, "its gzip data is damaged");
+            }
+        }
+    }
+
+    @Test
+    void aFileThatMayHideATestIsNamed() throws IOException {
+        write("a.steps", STEPS);
+        write("titled.txt", "My test\n" + STEPS);
+        write("a.cex.lz4", "packed");
+        write("large.log", "x".repeat(CexLimits.MAX_FILE_BYTES) + "\n" + stale());
+        Files.writeString(temp.resolve("no-bom.txt"), stale(), StandardCharsets.UTF_16LE);
+        Files.write(temp.resolve("twice.gz"), MailboxesTest.gzip(MailboxesTest.gzip(new byte[1])));
+        CliRun run = replay(temp);
+        expect(run, ExitCode.PASS, "titled.txt has steps", "lz4 is an archive", "large.log is too large");
+        expect(run, ExitCode.PASS, "no-bom.txt only quotes", "twice.gz is an archive", "1 test passed, 5 skipped");
+    }
+
+    @Test
+    void aTestIsFoundWhateverItsFileHasBesides() throws IOException {
+        byte[] noise = new byte[100_000];
+        new Random(1).nextBytes(noise);
+        String large = MAIL + Base64.getMimeEncoder().encodeToString(noise) + "\n" + stale();
+        Files.write(temp.resolve("download"), MailboxesTest.gzip(large.getBytes(StandardCharsets.UTF_8)));
+        write("maildir-mail", "Subject: a bug\n\n" + stale() + "\0\n");
+        Files.writeString(temp.resolve("windows.txt"), STEPS, StandardCharsets.UTF_16);
+        expect(replay(temp), ExitCode.BAD_INPUT, "download: FAIL", "maildir-mail: FAIL", "windows.txt:1:1");
+    }
+
+    @Test
+    void aLogWithAPrefixIsRefusedForIt() throws IOException {
+        Path log = write("ci.log", stale().replaceAll("(?m)^", "[ERROR] "));
+        for (String command : List.of("replay", "show", "shrink")) {
+            expect(CliRun.of(command, log), ExitCode.BAD_INPUT, "ci.log:1", "other text before it");
+        }
     }
 
     @Test

@@ -21,6 +21,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** No way to pack a mailbox hides a failing counterexample. A mail here is a string of bytes, in ISO 8859-1. */
 class MailboxesTest {
@@ -177,6 +178,74 @@ class MailboxesTest {
         assertThat(run.err()).contains("t.mbox: mail 2, part 1: found HTML");
         assertThat(run.words()).contains("t.mbox: REPRODUCED");
         assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @Test
+    void aCounterexampleThatCannotBeCutOutIsRefused() throws IOException {
+        String mail = HEAD + base64("text/plain", failing().getBytes(UTF_8));
+        for (String hidden : List.of(
+                failing().replaceAll("(?m)^", "JD> "),
+                failing().replaceAll("(?m)^", "2027-01-09T10:00:00Z "),
+                "{\\rtf1 " + failing().replace("\n", "\\par "),
+                mail.replaceAll("(?m)^", "> "),
+                "begin 644 a.cex\n%8V5X(#(\n`\nend\n",
+                "+++ b/a.steps\n@@ -0,0 +1 @@\n+mmap mte=yes\n")) {
+            CliRun run = replay(HEAD + "\n" + passing() + "\n" + hidden, /* isGzipped= */ false);
+            assertThat(run.code()).as("%s%n%s", hidden, run).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(run.words()).contains("t.mbox: REPRODUCED");
+        }
+        assertThat(replay(mail.replace('\n', '\r'), /* isGzipped= */ false).code())
+                .isEqualTo(ExitCode.FAIL);
+    }
+
+    @Test
+    void aPatchOfCIsNoTest() throws IOException {
+        String patch = " \tfault = handle_mm_fault(vma, addr,\n+\tfault = 0;\n+cex 2 is fine, as is cex 2\n";
+        CliRun run = replay(HEAD + "\n" + passing() + patch, /* isGzipped= */ false);
+        assertThat(run.code()).as("%s", run).isZero();
+    }
+
+    @Test
+    void theNameOfAnAttachmentIsDecoded() throws IOException {
+        for (String name : List.of(
+                "name*=UTF-8''%C3%A4.steps", "name=\"=?UTF-8?B?w6Quc3RlcHM=?=\"", "name*0=\"a.st\"; name*1=\"eps\"")) {
+            String steps = base64("text/plain; " + name, "mmap\n".getBytes(UTF_8));
+            CliRun run = replay(HEAD + multipart("mixed", "b", "\n" + passing(), steps), /* isGzipped= */ false);
+            assertThat(run.err()).as(name).containsPattern("the attachment .\\.steps: found no counterexample");
+        }
+        for (String name : List.of("name", "name*=", "name*=x''%zz", "name*=''", "name*='", "name=\"=?x?B?*?=\"")) {
+            CliRun run =
+                    replay(HEAD + base64("text/plain; " + name, failing().getBytes(UTF_8)), /* isGzipped= */ false);
+            assertThat(run.code()).as("%s%n%s", name, run).isIn(ExitCode.FAIL, ExitCode.BAD_INPUT);
+        }
+    }
+
+    @Test
+    void aMailWithoutATestNamesItsUnreadParts() throws IOException {
+        CliRun run = replay(HEAD + html("mmap mte=yes\n"), /* isGzipped= */ false);
+        assertThat(run.words())
+                .contains("mail 1, part 1: text/html is not read")
+                .endsWith("1 skipped");
+    }
+
+    @Test
+    void showAndShrinkNameWhatTheyLeaveUnread(@TempDir Path temp) throws IOException {
+        String zip = base64("application/zip; name=more.zip", new byte[9]);
+        String image = base64("image/png; name=shot.png", new byte[9]);
+        Path mail = temp.resolve("a.eml");
+        Files.writeString(mail, HEAD + multipart("mixed", "b", "\n" + passing() + "\nldg = 3\n", zip, image));
+        String[] named = {"more.zip", "shot.png", "outside a counterexample"};
+        CliRun shrink = CliRun.of("shrink", mail);
+        assertThat(shrink.words()).contains(named).endsWith("; 3 skipped");
+        assertThat(shrink.code()).isZero();
+        for (CliRun show : List.of(CliRun.of("show", mail), CliRun.of("show", mail, "--json"))) {
+            assertThat(show.err().strip()).contains(named).endsWith("3 skipped");
+            assertThat(show.code()).isZero();
+        }
+
+        Files.writeString(mail, HEAD + multipart("mixed", "b", "\nldg = 3\n", zip, image));
+        assertThat(CliRun.of("show", mail).err()).contains(named);
+        assertThat(CliRun.of("shrink", mail).err()).contains(named);
     }
 
     @Test

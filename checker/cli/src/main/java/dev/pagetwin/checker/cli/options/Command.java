@@ -7,8 +7,10 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.UnreadPart;
 import dev.pagetwin.checker.model.report.CexOutput;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -70,6 +72,17 @@ public abstract class Command implements Callable<Integer> {
 
     public void print(List<String> lines) {
         lines.forEach(out()::println);
+    }
+
+    /** On standard error, since the output of {@code show} may be JSON. */
+    public void printUnreadParts(CexFiles.Input input) {
+        List<UnreadPart> parts = input.unreadPartsAndPastedSteps();
+        if (!parts.isEmpty()) {
+            out().flush();
+            parts.forEach(part -> err().println("pagetwin: skipped " + part.message()));
+            err().println("pagetwin: " + parts.size() + " skipped");
+            err().flush();
+        }
     }
 
     public void printJson(Object document) {

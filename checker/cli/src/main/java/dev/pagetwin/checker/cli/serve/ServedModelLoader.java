@@ -25,6 +25,7 @@ import dev.pagetwin.spec.op.Op;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns the input of {@code show --serve} into the page's first step file. */
@@ -40,6 +41,18 @@ public final class ServedModelLoader {
      * @throws Unsupported if the run is too long for a page
      */
     public static ServedModel openFile(@Nullable Path file, @Nullable Design selected, Compare compare) {
+        return openFile(file, selected, compare, _ -> {});
+    }
+
+    /**
+     * @param onCounterexample gets the input if it is no step file, and so may be a mail with unread parts
+     * @throws BadLine if a step file is not text
+     */
+    public static ServedModel openFile(
+            @Nullable Path file,
+            @Nullable Design selected,
+            Compare compare,
+            Consumer<CexFiles.Input> onCounterexample) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
             Bounds bounds = ServedMachineSizes.defaultMachineFor(design);
@@ -55,7 +68,9 @@ public final class ServedModelLoader {
                 throw new BadLine(e);
             }
         }
-        return selected == null ? openOnOwnDesign(input) : openOnSelectedDesign(input, selected, compare);
+        ServedModel model = selected == null ? openOnOwnDesign(input) : openOnSelectedDesign(input, selected, compare);
+        onCounterexample.accept(input);
+        return model;
     }
 
     /** Opens given steps. Throws as {@link #openFile} does. */

@@ -28,6 +28,14 @@ public record CexExcerpt(
 
     private static final Pattern FIRST_FIELD = Pattern.compile("[^\\p{L}\\p{N}]{0,40}(id|title|kernel)\\s");
 
+    /** The first line and field behind a prefix that is no quote, such as "JD> " or the time in a log. */
+    private static final Pattern PREFIXED_HEADER = Pattern.compile("\\bcex (syscalls )?[0-9]++( {2}|\\s*+$)");
+
+    private static final Pattern PREFIXED_FIELD = Pattern.compile("\\b(id|kernel) {2}");
+
+    /** A line of C such as {@code fault = handle_mm_fault(vma,} has the form of a step with a result. */
+    private static final Pattern SOURCE_LINE = Pattern.compile("[^#]*?(;|\\w\\()");
+
     /** A mail may have a wrapped half, or a remark, between a counterexample's first line and its first field. */
     private static final int LINES_TO_FIRST_FIELD = 6;
 
@@ -87,22 +95,43 @@ public record CexExcerpt(
 
     /**
      * Refuses steps that are pasted into a mail or letter outside a counterexample. Prose hides where they end, and
-     * which settings they have, so they cannot run.
+     * which settings they have, so they cannot run. Also refuses a counterexample whose lines have an unknown prefix.
      *
      * @throws CexException also for the reasons of {@link #findAll}
      */
     public static void rejectPastedSteps(String file, byte[] bytes) throws CexException {
-        if (!MimeDecoder.isMail(bytes) && findAll(file, bytes).stream().allMatch(CexExcerpt::isPlain)) {
-            // The parser refuses any other text in such a file.
-            return;
-        }
+        // The parser refuses any other text in such a file.
+        boolean isPlain = !isMail(bytes) && findAll(file, bytes).stream().allMatch(CexExcerpt::isPlain);
         for (String part : MimeDecoder.decode(file, bytes).texts()) {
-            int index = indexOfPastedStep(linesOf(part));
+            List<String> lines = linesOf(part);
+            rejectPrefixedHeader(file, lines);
+            int index = isPlain ? -1 : indexOfPastedStep(lines);
             if (index >= 0) {
                 String problem = "these steps are outside a counterexample; save them as a test file, and run that";
                 throw new CexException(file, index + 1, 1, problem);
             }
         }
+    }
+
+    private static void rejectPrefixedHeader(String file, List<String> lines) throws CexException {
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            if (PREFIXED_HEADER.matcher(line).find()
+                    && !HEADER.matcher(line).matches()
+                    && lines.subList(i, Math.min(lines.size(), i + 2)).stream()
+                            .anyMatch(PREFIXED_FIELD.asPredicate())) {
+                String problem = "this counterexample has other text before it on its lines; remove that text";
+                throw new CexException(file, i + 1, 1, problem);
+            }
+        }
+    }
+
+    public static boolean hasPastedSteps(String text) {
+        return indexOfPastedStep(linesOf(text)) >= 0;
+    }
+
+    public static boolean isMail(byte[] bytes) {
+        return MimeDecoder.isMail(bytes);
     }
 
     /** -1 if there is none. A reviewer may cite any numbered step, so of those only an unquoted step 1 counts. */
@@ -117,14 +146,17 @@ public record CexExcerpt(
                 ownsFirstStep = true;
                 hasSystemCalls = header.group(2) != null;
             }
-            String unquoted = line.replaceFirst("^[>\\s]++", "");
+            // A patch may add a step file.
+            String unquoted = line.replaceFirst("^[>+\\s]++", "");
             boolean isCandidate = !unquoted.matches("[0-9].*");
             if (unquoted.matches("1\\s.*")) {
                 isCandidate = !ownsFirstStep && !line.startsWith(">");
                 // A kernel's counterexample may have several programs.
                 ownsFirstStep = hasSystemCalls;
             }
-            boolean isStep = isCandidate && CexTextRules.looksLikeStep(unquoted);
+            boolean isStep = isCandidate
+                    && CexTextRules.looksLikeStep(unquoted)
+                    && !SOURCE_LINE.matcher(unquoted).lookingAt();
             // A wrapped sentence may end with a single word such as "fault".
             if (isStep && (followsStep || line.contains("="))) {
                 return i;

@@ -12,15 +12,22 @@ import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Matcher;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.apache.james.mime4j.MimeException;
+import org.apache.james.mime4j.codec.DecodeMonitor;
+import org.apache.james.mime4j.codec.DecoderUtil;
 import org.apache.james.mime4j.stream.BodyDescriptor;
 import org.apache.james.mime4j.stream.EntityState;
 import org.apache.james.mime4j.stream.Field;
 import org.apache.james.mime4j.stream.MimeConfig;
 import org.apache.james.mime4j.stream.MimeTokenStream;
+import org.apache.james.mime4j.stream.NameValuePair;
+import org.apache.james.mime4j.stream.RawBody;
+import org.apache.james.mime4j.stream.RawField;
+import org.apache.james.mime4j.stream.RawFieldParser;
 import org.apache.james.mime4j.util.CharsetUtil;
+import org.apache.james.mime4j.util.MimeParameterMapping;
 import org.apache.james.mime4j.util.MimeUtil;
 
 /** Extracts the text of a mail or an mbox. Each part is either searched for counterexamples, or named as unread. */
@@ -31,17 +38,19 @@ final class MimeDecoder {
     /** Any "From " line before a header field. A wrong split leaves a {@link #STRAY_ENCODING}, which is refused. */
     private static final Pattern MBOX_SEPARATOR = Pattern.compile("(?md)^From .*+\\n(?=[\\w-]++:)");
 
-    /** In a body, this field belongs to a mail or part that was not split off, and so is still encoded. */
+    /**
+     * In a body, this field belongs to a mail or part that was not split off, and so is still encoded. A quote hides
+     * only base64, since a reply quotes other mails decoded. The last form begins a uuencoded file.
+     */
     private static final Pattern STRAY_ENCODING =
-            Pattern.compile("(?im)^Content-Transfer-Encoding:\\s*+(?!7bit|8bit|binary)");
+            Pattern.compile("(?im)^(Content-Transfer-Encoding:\\s*+(?!7bit|8bit|binary)"
+                    + "|>[> ]*+Content-Transfer-Encoding:\\s*+base64|[> ]*+begin(-base64)? [0-7]{3} \\S++$)");
 
     /** Control characters that not even a console's log has. */
     private static final Pattern BINARY = Pattern.compile("[\\x00-\\x06\\x10-\\x1a]");
 
     /** Markup cannot hide the first word of a counterexample. */
     private static final Pattern FIRST_WORD = Pattern.compile("(?<![.\\w])cex\\b");
-
-    private static final Pattern FILE_NAME = Pattern.compile("(?i)name=\"?([^\";]{1,200})");
 
     private static final Pattern TEST_NAME = Pattern.compile("(?i).*\\.(cex|steps|litmus)(\\.\\w{1,4})?");
 
@@ -55,7 +64,8 @@ final class MimeDecoder {
 
     private static final String ADVICE = "; save its test as a file, and run that";
 
-    private static final String STILL_ENCODED = "found an encoded mail inside the text, expected a MIME part" + ADVICE;
+    private static final String STILL_ENCODED =
+            "found an encoded mail or file inside the text, expected a MIME part" + ADVICE;
 
     record Decoded(List<String> texts, List<UnreadPart> unread) {}
 
@@ -111,6 +121,10 @@ final class MimeDecoder {
         Decoded decode(byte[] bytes, String plain) throws CexException {
             // Splitting needs a String. ISO 8859-1 converts bytes to characters and back without changing any.
             String mailbox = new String(bytes, StandardCharsets.ISO_8859_1).replaceFirst("^" + BOM, "");
+            if (!mailbox.contains("\n")) {
+                // mime4j would take all lines that end in a bare CR for one header field.
+                mailbox = mailbox.replace('\r', '\n');
+            }
             for (String mail : MBOX_SEPARATOR.splitAsStream(mailbox).toList()) {
                 if (mail.isEmpty()) {
                     continue;
@@ -120,7 +134,7 @@ final class MimeDecoder {
                 multiparts.clear();
                 try {
                     readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
-                } catch (IOException | MimeException _) {
+                } catch (IOException | MimeException | IllegalArgumentException _) {
                     refuse("malformed MIME", "a mail");
                 }
             }
@@ -158,9 +172,20 @@ final class MimeDecoder {
         }
 
         private void noteAttachment(Field field) {
-            Matcher name = FILE_NAME.matcher(field.getBody());
-            if (field.getName().toLowerCase(Locale.ROOT).startsWith("content-") && name.find()) {
-                attachment = String.valueOf(name.group(1)).strip();
+            if (!field.getName().toLowerCase(Locale.ROOT).startsWith("content-")) {
+                return;
+            }
+            MimeParameterMapping parameters = new MimeParameterMapping();
+            RawBody body = RawFieldParser.DEFAULT.parseRawBody(new RawField(field.getName(), field.getBody()));
+            for (NameValuePair parameter : body.getParams()) {
+                parameters.addParameter(parameter.getName(), Objects.requireNonNullElse(parameter.getValue(), ""));
+            }
+            for (String key : List.of("name", "filename")) {
+                String name = parameters.get(key);
+                if (name != null) {
+                    attachment = DecoderUtil.decodeEncodedWords(name, DecodeMonitor.SILENT)
+                            .strip();
+                }
             }
         }
 

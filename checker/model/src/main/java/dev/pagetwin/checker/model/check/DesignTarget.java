@@ -70,7 +70,11 @@ public record DesignTarget(
             StepFileRunner runner = new StepFileRunner(design == null ? Designs.reference() : design, compare, context);
             return Watchdog.watch(() -> runner.shrink(input));
         }
-        CexFile cexFile = input.parseSteps();
+        RunResult result = shrinkCounterexample(file, input.parseSteps(), context);
+        return UnrunFiles.addUnread(result, input.unreadPartsAndPastedSteps());
+    }
+
+    private RunResult shrinkCounterexample(Path file, CexFile cexFile, RunContext context) {
         Counterexample cex = cexFile.counterexample();
         Design failingDesign = designToRun(cex, design);
         if (failingDesign == null) {

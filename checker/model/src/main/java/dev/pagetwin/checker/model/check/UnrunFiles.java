@@ -52,6 +52,17 @@ public final class UnrunFiles {
         return parts.stream().anyMatch(UnreadPart::isRefused);
     }
 
+    /** Names and counts the parts that a command has no use for, since it takes one counterexample. */
+    static RunResult addUnread(RunResult run, List<UnreadPart> parts) {
+        if (parts.isEmpty()) {
+            return run;
+        }
+        List<String> summary = new ArrayList<>(run.summary());
+        parts.forEach(part -> summary.add("skipped " + part.message()));
+        String conclusion = run.verdictLine().reason() + "; " + parts.size() + " skipped";
+        return new RunResult(run.tests(), summary, conclusion, run.json(), run.html(), run.hasCompleteReport());
+    }
+
     /** Skips the files that the search of these arguments has left out. */
     public void addLeftOut(List<Path> arguments) {
         CexFiles.leftOutBelow(arguments).forEach((file, reason) -> skip(file.toString(), reason));

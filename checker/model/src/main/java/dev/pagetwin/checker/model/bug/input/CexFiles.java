@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.cex.Gzip;
 import dev.pagetwin.checker.model.cex.UnreadPart;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemLoopException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
@@ -58,8 +59,9 @@ public final class CexFiles {
     /** Only gzip is read. A test or mail in another format is refused, and any other archive is left out. */
     private static final Pattern COMPRESSED = Pattern.compile("(?i)(\\.(gz|xz|bz2|zst|zip))+$");
 
-    private static final List<String> ARCHIVES =
-            List.of(".xz", ".bz2", ".zst", ".zip", ".7z", ".tar", ".tgz", ".tar.gz");
+    private static final List<String> ARCHIVES = List.of(
+            ".xz", ".bz2", ".zst", ".zip", ".7z", ".rar", ".lz4", ".lzma", ".lz", ".lzo", ".tar", ".tgz", ".txz",
+            ".tbz2", ".tar.gz");
 
     /** KTAP, XML, HTML, JSON and C: pagetwin's reports and reproducers quote the counterexample of a failure. */
     private static final Pattern REPORT_START = Pattern.compile("KTAP version|<[?!]|\\{|/[/*]");
@@ -153,6 +155,21 @@ public final class CexFiles {
             }
         }
 
+        /**
+         * What a command that takes one counterexample leaves unread.
+         *
+         * @throws BadInput as {@link #excerpts} does
+         */
+        public List<UnreadPart> unreadPartsAndPastedSteps() {
+            List<UnreadPart> parts = new ArrayList<>(unreadParts());
+            try {
+                CexExcerpt.rejectPastedSteps(name, bytes);
+            } catch (CexException e) {
+                parts.add(new UnreadPart(name + ":" + e.line(), e.problem(), /* isRefused= */ true));
+            }
+            return parts;
+        }
+
         /** @throws BadInput if it is malformed */
         public CexFile parseSteps(CexExcerpt excerpt) {
             try {
@@ -173,6 +190,10 @@ public final class CexFiles {
                     throw new BadInput(name + ": a litmus test needs pagetwin linux run");
                 }
                 List<CexExcerpt> excerpts = excerpts();
+                List<UnreadPart> unread = excerpts.isEmpty() ? unreadPartsAndPastedSteps() : List.of();
+                if (!unread.isEmpty()) {
+                    throw new BadInput(unread.stream().map(UnreadPart::message).toList());
+                }
                 if (!excerpts.isEmpty() && excerpts.stream().allMatch(CexExcerpt::hasSystemCalls)) {
                     throw new BadInput(name + ": a kernel's counterexample needs pagetwin linux");
                 }
@@ -309,15 +330,33 @@ public final class CexFiles {
         if (hasSuffix(file, ARCHIVES)) {
             return "is an archive";
         }
-        if (hasSuffix(file, BACKUPS)) {
-            return holdsTest(file) ? "is a backup" : null;
+        if (hasSuffix(file, BACKUPS) && holdsTest(file)) {
+            return "is a backup";
         }
         if (!Files.isRegularFile(file)) {
             return null;
         }
         try {
-            String text = InputText.decode(readUnparsed(file).bytes());
-            return QUOTED_HEADER.matcher(text).find() ? "only quotes a counterexample" : null;
+            Input input = readUnparsed(file);
+            if (Gzip.isPacked(input.bytes())) {
+                return "is an archive";
+            }
+            // UTF-16 has a NUL beside each letter.
+            String text = InputText.decode(input.bytes()).replace("\0", "");
+            if (QUOTED_HEADER.matcher(text).find()) {
+                return "only quotes a counterexample";
+            }
+            if (input.bytes().length > Counterexamples.MAX_BYTES) {
+                return "is too large to search";
+            }
+            if (CexExcerpt.hasPastedSteps(text)) {
+                return "has steps among other text";
+            }
+            List<String> unread =
+                    input.unreadParts().stream().map(UnreadPart::message).toList();
+            return unread.isEmpty()
+                    ? null
+                    : "has no test in the parts that were read (" + String.join("; ", unread) + ")";
         } catch (BadInput _) {
             return "cannot be read";
         }
@@ -329,7 +368,8 @@ public final class CexFiles {
         return !inner.equals(file.toString()) && suffixes.stream().anyMatch(suffix -> hasSuffix(inner, suffix));
     }
 
-    private static boolean isTest(Path file) {
+    /** Whether the search of a directory hands the file to the command. */
+    public static boolean isTest(Path file) {
         if (hasSuffix(file, MAILS) || isCompressed(file, MAILS)) {
             return mailHasTest(file);
         }
@@ -370,12 +410,8 @@ public final class CexFiles {
     /** Also true of a mail whose test {@code replay} would refuse by name. */
     public static boolean holdsCounterexample(Path file) {
         String start = startOf(file);
-        if (start.startsWith("\ufffd\ufffd")) {
-            // The byte order mark of UTF-16, in which Windows may save a mail.
-            return CexExcerpt.isIn(start.replace("\0", ""));
-        }
         if (start.isEmpty()
-                || (start.contains("\0") && !start.startsWith("From "))
+                || (start.contains("\0") && !CexExcerpt.isMail(start.getBytes(StandardCharsets.UTF_8)))
                 || REPORT_START.matcher(start).lookingAt()) {
             return false;
         }
@@ -394,11 +430,15 @@ public final class CexFiles {
         if (!Files.isRegularFile(file)) {
             return "";
         }
-        int length = hasSuffix(file.toString(), ".gz") ? Counterexamples.MAX_BYTES : START_BYTES;
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] start = Gzip.unpack(in.readNBytes(length));
-            return InputText.decode(Arrays.copyOf(start, Math.min(start.length, START_BYTES)));
-        } catch (IOException _) {
+            byte[] bytes = in.readNBytes(START_BYTES);
+            if (Gzip.isPacked(bytes)) {
+                bytes = readUnparsed(file).bytes();
+            }
+            String start = InputText.decode(Arrays.copyOf(bytes, Math.min(bytes.length, START_BYTES)));
+            // The byte order mark of UTF-16, in which Windows may save a file. The command refuses it by name.
+            return start.startsWith("\ufffd\ufffd") ? start.substring(2).replace("\0", "") : start;
+        } catch (IOException | BadInput _) {
             return "";
         }
     }
