@@ -40,6 +40,9 @@ import org.opentest4j.TestAbortedException;
 public final class JunitCheck implements FailureWriter {
     public static final Path DEFAULT_REPORTS = FailureReport.DEFAULT_DIRECTORY;
 
+    /** Each further skipped part gets a line of its own. */
+    private static final int SKIPS_IN_LINE = 2;
+
     private final String name;
     private final Path reports;
 
@@ -141,8 +144,9 @@ public final class JunitCheck implements FailureWriter {
                 .filter(TestResult::isSkipped)
                 .map(JunitCheck::headline)
                 .toList();
-        String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped);
+        String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(SKIPS_IN_LINE, skipped);
         ConsoleStatusLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
+        skipped.stream().skip(SKIPS_IN_LINE).forEach(System.out::println);
         // A passed part can have details that the user wants to see, such as a table of possible outcomes.
         describeParts(result, part -> !part.isSkipped()).forEach(System.out::println);
     }

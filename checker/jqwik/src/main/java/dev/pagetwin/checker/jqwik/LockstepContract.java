@@ -208,7 +208,7 @@ public abstract class LockstepContract {
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
-        check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
+        check.run(context -> new FileCheck(design, chains().compare(), context).run(files, List.of(counterexamples())));
     }
 
     /** The test passes, since Maven would warn of a skipped test in every build. */

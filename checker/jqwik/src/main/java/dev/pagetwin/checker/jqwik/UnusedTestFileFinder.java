@@ -107,10 +107,10 @@ final class UnusedTestFileFinder {
         return "end a test's name in .cex, .steps or .litmus, and a note's in .md";
     }
 
-    /** A README, the HTML report of a counterexample, or a hidden file such as .gitkeep. */
+    /** A README, the HTML report of a counterexample, or a hidden file such as .gitkeep. Never a test. */
     private static boolean isNote(Path file) {
         String name = String.valueOf(file.getFileName());
-        return name.startsWith(".") || CexFiles.hasSuffix(file, List.of(".md", ".html"));
+        return (name.startsWith(".") || CexFiles.hasSuffix(file, List.of(".md", ".html"))) && !CexFiles.isTest(file);
     }
 
     private static List<Path> filesBelow(Path directory) {

@@ -3,11 +3,15 @@ package dev.pagetwin.checker.jqwik;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.arch.DesignHooks;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -74,6 +78,30 @@ class UnrunFilesTest {
                 .asString()
                 .startsWith("no test runs " + file + ";")
                 .contains(advice);
+    }
+
+    @Test
+    void aTestIsNoNote() throws IOException {
+        Files.writeString(add("src/test/counterexamples/.hidden"), "mmap\n");
+        assertThat(unrun()).singleElement().asString().contains(".hidden");
+    }
+
+    @Test
+    @ExtendWith(DiscardOutput.class)
+    void aContractNamesEachFileThatItLeavesOut() throws IOException {
+        Files.writeString(add("a.steps"), "mmap\n");
+        for (String name : List.of("b.md", "c.md", "d.md")) {
+            Files.writeString(add(name), "Try:\n\n    mmap mte=yes\n");
+        }
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        System.setOut(new PrintStream(output, /* autoFlush= */ true, StandardCharsets.UTF_8));
+        new BothTest() {
+            @Override
+            protected Path counterexamples() {
+                return project;
+            }
+        }.fixedCounterexamplesPass();
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("3 skipped", "b.md", "c.md", "d.md");
     }
 
     @Test
