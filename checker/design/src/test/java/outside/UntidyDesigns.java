@@ -128,6 +128,16 @@ public final class UntidyDesigns {
         }
     }
 
+    /** Unfolds the block, and then stores the PTE of the fault as it is. */
+    public static class KeepsContInAFault extends Batches {
+        @Override
+        public void setAccessFlags(int mm, int va, long pte) {
+            long old = getAndClear(mm, va);
+            env.flush(mm, va, 1);
+            env.write(mm, va, PteCodec.withFlagsOf(pte, old));
+        }
+    }
+
     /** Wrong only for larger blocks. */
     public static class AlignsToAtMost extends Batches {
         private final int ptes;

@@ -74,7 +74,10 @@ public interface PageTableHooks extends DesignHooks {
         }
     }
 
-    /** {@code ptep_set_access_flags}: replaces a PTE with {@code pte}, which only adds young, dirty or writable. */
+    /**
+     * {@code ptep_set_access_flags}: replaces a PTE with {@code pte}, which only adds young, dirty or writable. It
+     * comes from {@link #get}, so it may still have {@code PTE_CONT}.
+     */
     default void setAccessFlags(int mm, int va, long pte) {
         set(mm, va, PteCodec.withFlagsOf(pte, getAndClear(mm, va)));
     }

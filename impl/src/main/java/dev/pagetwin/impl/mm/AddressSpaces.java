@@ -292,7 +292,7 @@ public final class AddressSpaces {
     public boolean resolveFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!permits(mm, va, write)) {
             long young = PteCodec.mkYoung(pte(mm, va));
-            setAccessFlags(mm, va, write ? PteCodec.mkDirty(young) : young);
+            setAccessFlags(mm, va, write ? PteCodec.withContOf(PteCodec.mkDirty(young), young) : young);
         }
         return permits(mm, va, write);
     }

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +56,14 @@ class UntidyCallersTest {
     void aBatchStillHasTheContiguousBit(String call) throws Exception {
         String steps = "bounds cont=4; mmap va=v0 len=4; large.fault va=v0 order=2; " + call + "; finish";
         assertThat(failureOf(design("ExpectsNoCont"), steps)).isNotNull();
+        assertThat(failureOf(design("Batches"), steps)).isNull();
+    }
+
+    @Test
+    void aFaultStillHasTheContiguousBit() throws Exception {
+        String steps = "bounds cont=4; mmap va=v0 len=4; large.fault va=v0 order=2; fork; batch.fork; finish;"
+                + " exit mm=A; finish; large-reuse mm=B va=v1";
+        assertThat(failureOf(design("KeepsContInAFault"), steps)).isNotNull();
         assertThat(failureOf(design("Batches"), steps)).isNull();
     }
 

@@ -19,7 +19,8 @@ public class DirtyPte extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.mms.setAccessFlags(mm, va, pteAfterFault(k.mms.pte(mm, va)));
+        long pte = k.mms.pte(mm, va);
+        k.mms.setAccessFlags(mm, va, PteCodec.withContOf(pteAfterFault(pte), pte));
         return ResultCode.OK;
     }
 

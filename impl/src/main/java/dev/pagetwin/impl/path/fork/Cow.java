@@ -84,7 +84,7 @@ public class Cow extends KernelPath {
     /** {@code ptep_set_access_flags}: makes the PTE writable and dirty. */
     protected void makeWritable(int mm, @VpnNo int va, long pte) {
         long writablePte = PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
-        k.mms.setAccessFlags(mm, va, writablePte);
+        k.mms.setAccessFlags(mm, va, PteCodec.withContOf(writablePte, pte));
     }
 
     // ---- copy
