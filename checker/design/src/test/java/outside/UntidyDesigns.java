@@ -1,5 +1,6 @@
 package outside;
 
+import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -35,6 +36,16 @@ public final class UntidyDesigns {
             if ((tagged || env().tagged(from)) && env().tryTagLock(to)) {
                 env().copyTags(to, from);
                 env().setTagged(to);
+            }
+        }
+    }
+
+    /** Takes the tags of a lazyfree page to be worthless, though a write may still keep the page. */
+    public static class SkipsLazyFree extends TagDesigns.Plain {
+        @Override
+        public void copyHighpage(int to, int from) {
+            if (env().has(from, PageFlag.SWAPBACKED)) {
+                super.copyHighpage(to, from);
             }
         }
     }

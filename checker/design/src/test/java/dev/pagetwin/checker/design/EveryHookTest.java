@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RunObserver;
@@ -21,6 +22,7 @@ import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Presets;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -30,10 +32,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import outside.TagDesigns;
 
 /** A hook that is never called, or always with the same value, would let any mistake in it pass. */
@@ -46,6 +51,36 @@ class EveryHookTest {
 
     /** Up to two values of each argument of each hook that was called. */
     private final Map<Method, List<Set<Object>>> arguments = new HashMap<>();
+
+    private final Set<String> hooksOfStep = new HashSet<>();
+
+    @ParameterizedTest
+    @CsvSource({
+        "outside.TagDesigns$Plain, 105",
+        "dev.pagetwin.checker.model.design.hooks.FoldingHooks, 70",
+        "dev.pagetwin.checker.model.design.hooks.LazyBlockHooks, 28"
+    })
+    void hooksMeetTheirCallersWithoutASeed(Class<? extends DesignHooks> type, int pairs) throws Exception {
+        Set<String> hookAndCaller = new TreeSet<>();
+        List<ExhaustiveRun> runs = ExhaustiveRun.all(UserDesign.of(type)).stream()
+                .filter(cases -> cases.preset().name().equals("page-states"))
+                .toList();
+        for (ExhaustiveRun cases : runs) {
+            LiveRun run = boot(type, cases.preset().bounds());
+            hooksOfStep.clear();
+            cases.run(run.skippingInvariantsWhileEqual().afterEachStep(op -> {
+                hooksOfStep.forEach(
+                        hook -> hookAndCaller.add(hook + " in " + Ops.kindOf(op).name()));
+                hooksOfStep.clear();
+            }));
+            assertThat(run.divergence()).isNull();
+        }
+
+        // The checker asks these itself, after any step.
+        hookAndCaller.removeIf(pair -> pair.matches("(get|expected.*|leakedTags|saves.*) in .*"));
+        assertThat(hookAndCaller).hasSize(pairs);
+        assertThat(ExhaustiveRun.describe(runs)).isEqualTo("608 pairs of a call and a page's state");
+    }
 
     @Test
     void aDefaultCheckCallsEachHookWithSeveralValuesOfEachArgument() throws Exception {
@@ -79,21 +114,24 @@ class EveryHookTest {
                 new RunSchedule(user, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         for (int number = 0; number < RUNS && !gapsOf(kindsOf(type)).isEmpty(); number++) {
             PlannedRun planned = schedule.planRun(number, number);
-            Bounds bounds = planned.preset().bounds();
-            DesignHooks hooks = recording(type.getConstructor().newInstance());
-            if (hooks instanceof ArchHooks tags) {
-                // A check asks for these two when it loads the design.
-                assertThat(bounds.profile().scrub()).isEqualTo(tags.scrubs());
-                assertThat(bounds.profile().save() == Profile.SaveAt.UNMAP).isEqualTo(tags.savesAtUnmap());
-            }
-            Kernel kernel = Reference.bootWithStaleTags(
-                    bounds,
-                    hooks instanceof ArchHooks tags ? tags : Reference.hooksFor(bounds.profile()),
-                    HookWiring.paths(hooks, type, service -> {}));
-            LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
+            LiveRun run = boot(type, planned.preset().bounds());
             planned.script().accept(run.skippingInvariantsWhileEqual().limitedTo(planned.maxSteps()));
             assertThat(run.divergence()).isNull();
         }
+    }
+
+    private LiveRun boot(Class<? extends DesignHooks> type, Bounds bounds) throws Exception {
+        DesignHooks hooks = recording(type.getConstructor().newInstance());
+        if (hooks instanceof ArchHooks tags) {
+            // A check asks for these two when it loads the design.
+            assertThat(bounds.profile().scrub()).isEqualTo(tags.scrubs());
+            assertThat(bounds.profile().save() == Profile.SaveAt.UNMAP).isEqualTo(tags.savesAtUnmap());
+        }
+        Kernel kernel = Reference.bootWithStaleTags(
+                bounds,
+                hooks instanceof ArchHooks tags ? tags : Reference.hooksFor(bounds.profile()),
+                HookWiring.paths(hooks, type, service -> {}));
+        return new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
     }
 
     private static Stream<Class<?>> kindsOf(Class<?> design) {
@@ -104,6 +142,7 @@ class EveryHookTest {
     private DesignHooks recording(DesignHooks design) {
         Class<?>[] kinds = kindsOf(design.getClass()).toArray(Class<?>[]::new);
         return (DesignHooks) Proxy.newProxyInstance(getClass().getClassLoader(), kinds, (proxy, hook, values) -> {
+            hooksOfStep.add(hook.getName());
             List<Set<Object>> seen = arguments.computeIfAbsent(
                     hook,
                     key -> Stream.<Set<Object>>generate(HashSet::new)

@@ -73,7 +73,9 @@ class UntidyCallersTest {
         "AlignsToAtMost(16), moved-folio, true",
         "AlignsToAtMost(64), moved-folio, true",
         "Batches, moved-folio, false",
-        "AsksOnlyTheVma, page-copies, true"
+        "AsksOnlyTheVma, page-copies, true",
+        "SkipsLazyFree, page-states, true",
+        "Batches, page-states, false"
     })
     @Tag("slow")
     void theExhaustiveRunsJudgeItWithoutASeed(String name, String preset, boolean fails) throws Exception {

@@ -7,15 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
-public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, PageCopies, MovedFolios {
+public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, PageCopies, PageStates, MovedFolios {
     // Intervals for LiveRun.compareEvery().
     int EACH_STEP = 1;
     int NEVER = Integer.MAX_VALUE;
 
-    /** A design that needs contpte gets only the runs that move folios. */
+    /** A design that needs contpte gets only {@link PageStates} and {@link MovedFolios}. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
         runs.addAll(PageCopies.all(design));
+        runs.addAll(PageStates.all(design));
         runs.addAll(new InterruptedRunSelector(design).select());
         runs.addAll(MovedFolios.all(design));
         return runs;
@@ -31,6 +32,10 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Page
         }
         if (runs.stream().anyMatch(PageCopies.class::isInstance)) {
             parts.add(PageCopies.CASES + " cases of a page's copy by fork, COW, migration or collapse");
+        }
+        long states = runs.stream().filter(PageStates.class::isInstance).count();
+        if (states > 0) {
+            parts.add(states * PageStates.CASES_PER_RUN + " pairs of a call and a page's state");
         }
         if (calls > 0) {
             parts.add("every interruption of " + calls + " calls, between any two steps, by one other call"

@@ -172,7 +172,7 @@ record RaceSituation(
         return tagStorage == TagStorage.STATIC ? bounds : withDynamicTagStorage(bounds, frames);
     }
 
-    private static Bounds withDynamicTagStorage(Bounds bounds, int frames) {
+    static Bounds withDynamicTagStorage(Bounds bounds, int frames) {
         int tagPages = 4;
         Region region = new Region(
                 /* memStart= */ 0,
