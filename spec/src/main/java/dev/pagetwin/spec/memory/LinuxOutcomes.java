@@ -4,6 +4,7 @@ import static dev.pagetwin.spec.memory.Memory.Reason.INVALID;
 import static dev.pagetwin.spec.memory.Memory.Reason.NO_MEMORY;
 
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.ForkAdvice;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.MemorySpecification.Page;
 import java.util.ArrayList;
@@ -29,7 +30,9 @@ public final class LinuxOutcomes {
         /** {@code mprotect_fixup} charges each VMA that becomes writable, and that can fail at a later one. */
         MPROTECT_RUNS_OUT_AT_A_VMA,
         /** {@code madvise_walk_vmas} goes on behind a hole, and reports it at the end. */
-        DONTNEED_SKIPS_HOLES,
+        MADVISE_SKIPS_HOLES,
+        /** {@code madvise_vma_behavior} refuses a shared VMA, after those before it are done. */
+        WIPEONFORK_STOPS_AT_SHARED,
         /** {@code mremap} shrinks by an {@code munmap} of the tail, and in place looks at no page but the first. */
         SHRINK_IGNORES_VMAS,
         /** {@code remap_move}, since 6.17: without a resize, each VMA moves. The target stays opposite a hole. */
@@ -92,9 +95,37 @@ public final class LinuxOutcomes {
         }
         List<Run> vmas = vmas(page, pages);
         return List.of(new Outcome(
-                Rule.DONTNEED_SKIPS_HOLES,
+                Rule.MADVISE_SKIPS_HOLES,
                 INVALID,
                 memory -> vmas.forEach(vma -> memory.dontNeed(pid, vma.page, vma.pages))));
+    }
+
+    /** The other outcomes of {@link ExtendedMemory#advise}. */
+    public List<Outcome> advise(int page, int pages, ForkAdvice advice) {
+        List<Run> vmas = vmas(page, pages);
+        List<Run> done = vmas.stream()
+                .takeWhile(vma -> advice != ForkAdvice.WIPEONFORK
+                        || mapped(vma.page, 1).values().stream().noneMatch(Page::isShared))
+                .toList();
+        boolean stops = done.size() < vmas.size();
+        if (!stops && mapped(page, pages).size() >= pages) {
+            return List.of();
+        }
+        return List.of(new Outcome(
+                stops ? Rule.WIPEONFORK_STOPS_AT_SHARED : Rule.MADVISE_SKIPS_HOLES,
+                INVALID,
+                memory -> done.forEach(vma -> memory.advise(pid, vma.page, vma.pages, advice))));
+    }
+
+    /** The other outcomes of {@link ExtendedMemory#mremapMayMove}. None has moved the pages. */
+    public List<Outcome> mremapMayMove(int page, int pages, int to, int newPages) {
+        if (!isRange(to, newPages)) {
+            return List.of();
+        }
+        if (newPages <= pages) {
+            return mremap(page, pages, page, newPages);
+        }
+        return isOneVma(page, pages) ? List.of() : List.of(new Outcome(Rule.MREMAP_NEEDS_ONE_VMA, INVALID, _ -> {}));
     }
 
     /** The other outcomes of {@link Memory#mremap}. */
@@ -112,7 +143,7 @@ public final class LinuxOutcomes {
             return isAlike(page, pages) ? List.of() : List.of(new Outcome(Rule.SHRINK_IGNORES_VMAS, null, unmapTail));
         }
         List<Run> vmas = vmas(page, kept);
-        boolean isOneVma = vmas.getFirst().pages == kept;
+        boolean isOneVma = isOneVma(page, kept);
         List<Outcome> outcomes = new ArrayList<>();
         if (!isOneVma) {
             outcomes.add(new Outcome(Rule.MREMAP_NEEDS_ONE_VMA, INVALID, _ -> {}));
@@ -181,8 +212,11 @@ public final class LinuxOutcomes {
 
     private boolean isAlike(int page, int pages) {
         NavigableMap<Integer, Page> range = mapped(page, pages);
-        return range.size() == pages
-                && range.values().stream().allMatch(range.sequencedValues().getFirst()::isMappedLike);
+        return range.size() == pages && MemorySpecification.areMappedAlike(List.copyOf(range.values()));
+    }
+
+    boolean isOneVma(int page, int pages) {
+        return vmas(page, pages).equals(List.of(new Run(page, pages)));
     }
 
     private boolean isWritable(long page) {
@@ -195,7 +229,7 @@ public final class LinuxOutcomes {
     }
 
     /** To Linux, pages beyond the limits are one more hole. */
-    private NavigableMap<Integer, Page> mapped(int page, int pages) {
+    NavigableMap<Integer, Page> mapped(int page, int pages) {
         int end = page < 0 ? page : Math.clamp((long) page + pages, page, Integer.MAX_VALUE);
         return before.pagesOf(pid).subMap(page, /* fromInclusive= */ true, end, /* toInclusive= */ false);
     }

@@ -7,36 +7,68 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apiguardian.api.API;
 
 /**
- * What each call of {@link Memory} must do. A process is a map from page numbers to pages. Each call checks all its
- * arguments first, so a refusal changes nothing; {@link LinuxOutcomes} has what else a call may do. Memory never runs
- * out here: {@link #mayRunOut} says when an implementation's may.
+ * What each call of {@link ExtendedMemory} must do. A process is a map from page numbers to pages. Each call checks all
+ * its arguments first, so a refusal changes nothing; {@link LinuxOutcomes} has what else a call may do. Memory never
+ * runs out here: {@link #mayRunOut} says when an implementation's may.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
-public final class MemorySpecification implements Memory {
+public final class MemorySpecification implements ExtendedMemory {
     private static final ByteBuffer ZERO_BYTES = ByteBuffer.allocate(PAGE).asReadOnlyBuffer();
     private static final ByteBuffer ZERO_TAGS =
             ByteBuffer.allocate(PAGE / GRANULE).asReadOnlyBuffer();
 
+    /** The {@code share} of a private page. */
+    private static final long PRIVATE = 0;
+
+    /** How a page is mapped. */
+    public record VmFlags(Prot prot, boolean tagged, boolean dontFork, boolean wipeOnFork) {
+        private VmFlags protectedAs(Prot newProt, boolean addsTags) {
+            return new VmFlags(newProt, tagged || addsTags, dontFork, wipeOnFork);
+        }
+
+        private VmFlags advised(ForkAdvice advice) {
+            return switch (advice) {
+                case DONTFORK, DOFORK -> new VmFlags(prot, tagged, advice == ForkAdvice.DONTFORK, wipeOnFork);
+                case WIPEONFORK, KEEPONFORK -> new VmFlags(prot, tagged, dontFork, advice == ForkAdvice.WIPEONFORK);
+            };
+        }
+    }
+
     /**
-     * A mapped page. Pages are values, so processes can share them.
+     * A mapped page. Pages are values, so a fork copies none.
      *
+     * @param share names a shared page in all processes. Those of one mmap are consecutive; a private page has 0
      * @param mayBeginVma whether a call's range has begun or ended here. Linux does not always merge VMAs again
      * @param bytes by offset; read-only
      * @param tags by the number of the granule; read-only
      */
-    public record Page(Prot prot, boolean tagged, boolean mayBeginVma, ByteBuffer bytes, ByteBuffer tags) {
-        /** The tag of the granule that holds the byte {@code offset}. */
-        public int tagAt(int offset) {
-            return tags.get(offset / GRANULE);
+    public record Page(VmFlags flags, long share, boolean mayBeginVma, ByteBuffer bytes, ByteBuffer tags) {
+        public Prot prot() {
+            return flags.prot;
         }
 
-        /** Whether one VMA could hold both pages. */
-        public boolean isMappedLike(Page other) {
-            return prot == other.prot && tagged == other.tagged;
+        public boolean tagged() {
+            return flags.tagged;
+        }
+
+        public boolean isShared() {
+            return share != PRIVATE;
+        }
+
+        /** The tag of the granule that holds the byte {@code offset}. An untagged mapping sees 0. */
+        public int tagAt(int offset) {
+            return tagged() ? tags.get(offset / GRANULE) : 0;
+        }
+
+        /** Whether one VMA could hold this page, and the other one right behind it. */
+        public boolean isMappedLike(Page next) {
+            return flags.equals(next.flags) && next.share == (isShared() ? share + 1 : PRIVATE);
         }
 
         /** Whether all bytes and tags are 0. */
@@ -44,18 +76,23 @@ public final class MemorySpecification implements Memory {
             return bytes.equals(ZERO_BYTES) && tags.equals(ZERO_TAGS);
         }
 
-        private static Page fresh(Prot prot, boolean tagged) {
-            return new Page(prot, tagged, /* mayBeginVma= */ false, ZERO_BYTES, ZERO_TAGS);
+        private static Page fresh(VmFlags flags, long share) {
+            return new Page(flags, share, /* mayBeginVma= */ false, ZERO_BYTES, ZERO_TAGS);
+        }
+
+        private Page mappedAs(VmFlags newFlags) {
+            return new Page(newFlags, share, mayBeginVma, bytes, tags);
         }
 
         private Page holding(ByteBuffer newBytes, ByteBuffer newTags) {
-            return new Page(prot, tagged, mayBeginVma, newBytes, newTags);
+            return new Page(flags, share, mayBeginVma, newBytes, newTags);
         }
     }
 
     private final Limits limits;
     private final Map<Integer, NavigableMap<Integer, Page>> processes = new TreeMap<>();
     private boolean swapIsOn = true;
+    private long sharedMappings;
 
     /** Only process 0 exists, with nothing mapped. */
     public MemorySpecification(Limits limits) {
@@ -70,10 +107,17 @@ public final class MemorySpecification implements Memory {
 
     @Override
     public void mmap(int pid, int page, int pages, Prot prot, boolean tagged) {
+        mmap(pid, page, pages, prot, tagged, Set.of());
+    }
+
+    @Override
+    public void mmap(int pid, int page, int pages, Prot prot, boolean tagged, Set<MapFlag> flags) {
         Map<Integer, Page> range = range(pid, page, pages);
-        Page fresh = Page.fresh(prot, tagged);
+        require(!flags.contains(MapFlag.NOREPLACE) || range.isEmpty(), "a page is mapped");
+        Page fresh = Page.fresh(new VmFlags(prot, tagged, /* dontFork= */ false, /* wipeOnFork= */ false), PRIVATE);
+        long firstShare = flags.contains(MapFlag.SHARED) ? ++sharedMappings << Integer.SIZE : PRIVATE;
         for (int i = 0; i < pages; i++) {
-            range.put(page + i, fresh);
+            range.put(page + i, firstShare == PRIVATE ? fresh : Page.fresh(fresh.flags, firstShare + i));
         }
         splitVmas(pid, page, page + pages);
     }
@@ -86,8 +130,15 @@ public final class MemorySpecification implements Memory {
 
     @Override
     public void mprotect(int pid, int page, int pages, Prot prot, boolean tagged) {
-        rangeWithoutHoles(pid, page, pages)
-                .replaceAll((_, old) -> new Page(prot, tagged || old.tagged, old.mayBeginVma, old.bytes, old.tags));
+        rangeWithoutHoles(pid, page, pages).replaceAll((_, old) -> old.mappedAs(old.flags.protectedAs(prot, tagged)));
+        splitVmas(pid, page, page + pages);
+    }
+
+    @Override
+    public void advise(int pid, int page, int pages, ForkAdvice advice) {
+        Map<Integer, Page> range = rangeWithoutHoles(pid, page, pages);
+        require(advice != ForkAdvice.WIPEONFORK || range.values().stream().noneMatch(Page::isShared), "it is shared");
+        range.replaceAll((_, old) -> old.mappedAs(old.flags.advised(advice)));
         splitVmas(pid, page, page + pages);
     }
 
@@ -96,7 +147,8 @@ public final class MemorySpecification implements Memory {
         Map<Integer, Page> source = rangeWithoutHoles(pid, page, pages);
         Map<Integer, Page> target = range(pid, to, newPages);
         List<Page> moved = List.copyOf(source.values());
-        require(moved.stream().allMatch(moved.getFirst()::isMappedLike), "the pages are not mapped alike");
+        require(areMappedAlike(moved), "the pages are not mapped alike");
+        require(newPages <= pages || !moved.getFirst().isShared(), "a shared mapping does not grow");
         if (to != page) {
             require(to + newPages <= page || page + pages <= to, "the ranges overlap");
         } else if (newPages > pages) {
@@ -104,7 +156,7 @@ public final class MemorySpecification implements Memory {
         }
 
         source.clear();
-        Page added = Page.fresh(moved.getFirst().prot, moved.getFirst().tagged);
+        Page added = Page.fresh(moved.getFirst().flags, PRIVATE);
         for (int i = 0; i < newPages; i++) {
             target.put(to + i, i < pages ? moved.get(i) : added);
         }
@@ -112,8 +164,19 @@ public final class MemorySpecification implements Memory {
     }
 
     @Override
+    public boolean mremapMayMove(int pid, int page, int pages, int to, int newPages) {
+        rangeWithoutHoles(pid, page, pages);
+        range(pid, to, newPages);
+        boolean hasRoom =
+                newPages <= limits.pages() - page && range(pid, page, newPages).size() <= pages;
+        mremap(pid, page, pages, hasRoom ? page : to, newPages);
+        return !hasRoom;
+    }
+
+    @Override
     public void dontNeed(int pid, int page, int pages) {
-        rangeWithoutHoles(pid, page, pages).replaceAll((_, old) -> old.holding(ZERO_BYTES, ZERO_TAGS));
+        rangeWithoutHoles(pid, page, pages)
+                .replaceAll((_, old) -> old.isShared() ? old : old.holding(ZERO_BYTES, ZERO_TAGS));
     }
 
     /** No program can see where a page is. */
@@ -127,7 +190,10 @@ public final class MemorySpecification implements Memory {
         NavigableMap<Integer, Page> parent = process(pid);
         require(child >= 0 && child < limits.processes(), "no process can have the number " + child);
         require(!processes.containsKey(child), "process " + child + " exists");
-        processes.put(child, new TreeMap<>(parent));
+        NavigableMap<Integer, Page> copy = new TreeMap<>(parent);
+        copy.values().removeIf(page -> page.flags.dontFork);
+        copy.replaceAll((_, page) -> page.flags.wipeOnFork ? page.holding(ZERO_BYTES, ZERO_TAGS) : page);
+        processes.put(child, copy);
     }
 
     @Override
@@ -181,14 +247,14 @@ public final class MemorySpecification implements Memory {
     @Override
     public void storeRange(int pid, long pointer, byte[] bytes) {
         for (Part part : parts(pid, pointer, bytes.length, /* unit= */ 1, Prot.RW)) {
-            process(pid).put(part.number, part.page.holding(part.write(part.page.bytes, bytes), part.page.tags));
+            write(pid, part, part.with(part.page.bytes, bytes), part.page.tags);
         }
     }
 
     @Override
     public void ldgRange(int pid, long pointer, byte[] tags) {
         for (Part part : parts(pid, pointer, tags.length, GRANULE, Prot.RO)) {
-            part.page.tags.get(part.inPage, tags, part.inArray, part.length);
+            (part.page.tagged() ? part.page.tags : ZERO_TAGS).get(part.inPage, tags, part.inArray, part.length);
         }
     }
 
@@ -199,8 +265,8 @@ public final class MemorySpecification implements Memory {
             lowBits[i] = (byte) (tags[i] & 15);
         }
         for (Part part : parts(pid, pointer, tags.length, GRANULE, Prot.RW)) {
-            if (part.page.tagged) {
-                process(pid).put(part.number, part.page.holding(part.page.bytes, part.write(part.page.tags, lowBits)));
+            if (part.page.tagged()) {
+                write(pid, part, part.page.bytes, part.with(part.page.tags, lowBits));
             }
         }
     }
@@ -244,12 +310,18 @@ public final class MemorySpecification implements Memory {
         MemorySpecification copy = new MemorySpecification(limits);
         processes.forEach((pid, pages) -> copy.processes.put(pid, new TreeMap<>(pages)));
         copy.swapIsOn = swapIsOn;
+        copy.sharedMappings = sharedMappings;
         return copy;
     }
 
     /** Whether no call can tell the two states apart. */
     public boolean hasStateOf(MemorySpecification other) {
         return swapIsOn == other.swapIsOn && processes.equals(other.processes);
+    }
+
+    /** Whether one VMA could hold the pages, in this order. */
+    static boolean areMappedAlike(List<Page> pages) {
+        return IntStream.range(1, pages.size()).allMatch(i -> pages.get(i - 1).isMappedLike(pages.get(i)));
     }
 
     private NavigableMap<Integer, Page> process(int pid) {
@@ -275,18 +347,28 @@ public final class MemorySpecification implements Memory {
     private void splitVmas(int pid, int... edges) {
         for (int edge : edges) {
             if (process(pid).get(edge) instanceof Page old) {
-                process(pid).put(edge, new Page(old.prot, old.tagged, /* mayBeginVma= */ true, old.bytes, old.tags));
+                process(pid).put(edge, new Page(old.flags, old.share, /* mayBeginVma= */ true, old.bytes, old.tags));
             }
         }
     }
 
     /** The bytes or tags of an array that fall into one page. */
     private record Part(int number, Page page, int inPage, int inArray, int length) {
-        ByteBuffer write(ByteBuffer old, byte[] array) {
+        ByteBuffer with(ByteBuffer old, byte[] array) {
             byte[] copy = new byte[old.capacity()];
             old.get(0, copy);
             System.arraycopy(array, inArray, copy, inPage, length);
             return ByteBuffer.wrap(copy).asReadOnlyBuffer();
+        }
+    }
+
+    /** A write to a shared page shows in each process. */
+    private void write(int pid, Part part, ByteBuffer bytes, ByteBuffer tags) {
+        process(pid).put(part.number, part.page.holding(bytes, tags));
+        if (part.page.isShared()) {
+            for (Map<Integer, Page> pages : processes.values()) {
+                pages.replaceAll((_, page) -> page.share == part.page.share ? page.holding(bytes, tags) : page);
+            }
         }
     }
 
@@ -304,14 +386,14 @@ public final class MemorySpecification implements Memory {
 
     private Page accessible(int pid, long pointer, Prot needed) {
         Page page = process(pid).get(pageNumber(pointer));
-        if (page == null || page.prot.compareTo(needed) < 0) {
+        if (page == null || page.prot().compareTo(needed) < 0) {
             throw new Refused(Reason.SEGV, "the page is not mapped " + needed);
         }
         return page;
     }
 
     private static void checkTag(Page page, long pointer) {
-        if (page.tagged && page.tagAt(offset(pointer)) != Memory.tag(pointer)) {
+        if (page.tagged() && page.tagAt(offset(pointer)) != Memory.tag(pointer)) {
             throw new Refused(Reason.TAG_CHECK, "the granule has the tag " + page.tagAt(offset(pointer)));
         }
     }

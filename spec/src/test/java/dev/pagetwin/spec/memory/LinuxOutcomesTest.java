@@ -40,7 +40,7 @@ class LinuxOutcomesTest {
 
     @Test
     void dontNeedDoesAllMappedParts() {
-        assertThat(after(linux.dontNeed(1, 3))).containsExactly("DONTNEED_SKIPS_HOLES INVALID Ww-wwnnn");
+        assertThat(after(linux.dontNeed(1, 3))).containsExactly("MADVISE_SKIPS_HOLES INVALID Ww-wwnnn");
         assertThat(linux.dontNeed(0, 2)).isEmpty();
     }
 

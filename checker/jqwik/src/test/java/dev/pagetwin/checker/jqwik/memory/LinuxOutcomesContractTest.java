@@ -88,7 +88,7 @@ class LinuxOutcomesContractTest {
         assertThat(result.printed())
                 .contains(
                         "MPROTECT_STOPS_AT_A_HOLE in ",
-                        "DONTNEED_SKIPS_HOLES in ",
+                        "MADVISE_SKIPS_HOLES in ",
                         "SHRINK_IGNORES_VMAS in ",
                         "MOVE_OF_SEVERAL_VMAS in ")
                 .doesNotContain("too many states");
