@@ -707,6 +707,8 @@
                     <dependency>com.google.code.gson:gson</dependency>
                     <dependency>org.apiguardian:apiguardian-api</dependency>
                     <dependency>org.opentest4j:opentest4j</dependency>
+                    <dependency>net.jqwik:*</dependency>
+                    <dependency>org.junit.platform:*</dependency>
                   </ignoredNonTestScopedDependencies>
                   <ignoredUnusedDeclaredDependencies>
                     <!-- Annotations alone, and not in every module. -->
@@ -716,6 +718,8 @@
                     <dependency>org.junit.jupiter:junit-jupiter</dependency>
                     <!-- Brings the API and the engine along; not every module has properties. -->
                     <dependency>net.jqwik:jqwik</dependency>
+                    <!-- Implements the arbitraries, also outside a test. -->
+                    <dependency>net.jqwik:jqwik-engine</dependency>
                     <!-- Of tests, which some builds leave out. -->
                     <dependency>org.assertj:assertj-core</dependency>
                     <dependency>com.tngtech.archunit:archunit</dependency>

@@ -8,7 +8,7 @@
 # The launcher has its own copy of the jar, dated to the start of its build. It cannot tell which sources another one
 # has.
 own=$root/target/launcher
-first_modules=(spec impl checker/{common,model,design,reviews,cli})
+first_modules=(spec impl checker/{common,memory,model,design,reviews,cli})
 linux_modules=(checker/linux/{common,litmus,csource,qemu,cli})
 # The starts of the last Maven builds that had those modules.
 first_build=$own/maven-started linux_build=$own/maven-started-linux

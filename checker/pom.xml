@@ -99,6 +99,20 @@
                     </excludes>
                   </filter>
                   <filter>
+                    <!-- The same files as in junit-platform-commons. -->
+                    <artifact>org.junit.platform:junit-platform-engine</artifact>
+                    <excludes>
+                      <exclude>META-INF/LICENSE*.md</exclude>
+                    </excludes>
+                  </filter>
+                  <filter>
+                    <!-- The same text as our LICENSE. -->
+                    <artifact>org.opentest4j:opentest4j</artifact>
+                    <excludes>
+                      <exclude>META-INF/LICENSE</exclude>
+                    </excludes>
+                  </filter>
+                  <filter>
                     <!-- The same files as in eclipse-collections. -->
                     <artifact>org.eclipse.collections:eclipse-collections-api</artifact>
                     <excludes>

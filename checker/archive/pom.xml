@@ -174,6 +174,7 @@
                   <licenseMerges>
                     <licenseMerge>Apache-2.0|Apache 2.0|The Apache License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
                     <licenseMerge>BSD|The BSD License|The (New) BSD License|BSD-2-Clause|BSD-3-Clause|3-Clause BSD License</licenseMerge>
+                    <licenseMerge>EPL-2.0|Eclipse Public License - v 2.0|Eclipse Public License v2.0</licenseMerge>
                     <licenseMerge>MIT|The MIT License</licenseMerge>
                   </licenseMerges>
                   <!-- All that may be in the jars; whoever brings another one decides that here. -->

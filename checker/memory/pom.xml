@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-memory</artifactId>
   <name>pagetwin memory</name>
-  <description>The generator, the judge and the shrinker of the property of Memory.</description>
+  <description>The generator, the judge and the shrinker of the property of Memory, and its C driver.</description>
 
   <properties>
     <module.name>dev.pagetwin.checker.memory</module.name>
@@ -23,9 +23,17 @@
       <artifactId>pagetwin-spec</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
-      <scope>compile</scope>
+      <artifactId>jqwik-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik-engine</artifactId>
+      <scope>runtime</scope>
     </dependency>
   </dependencies>
 </project>

@@ -68,6 +68,8 @@
         <include>checker/docs/**</include>
         <include>checker/example/*.steps</include>
         <include>checker/example/.mvn/*</include>
+        <include>checker/example/guest/*.c</include>
+        <include>checker/example/guest/*.baseline</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/*.gradle</include>
         <include>checker/jqwik/src/test/**/ImplementationTest.java</include>
@@ -106,6 +108,7 @@
       <includes>
         <include>checker/bench/**/*.py</include>
         <include>checker/bench/**/*.sh</include>
+        <include>checker/example/guest/*.sh</include>
         <include>checker/linux/bench/**/*.py</include>
         <include>checker/linux/bench/**/*.sh</include>
         <include>checker/linux/bench/selftests/init</include>

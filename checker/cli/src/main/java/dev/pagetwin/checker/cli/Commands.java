@@ -11,6 +11,7 @@ public final class Commands {
     private static final List<Class<? extends Command>> ALL = List.of(
             CheckCommand.class,
             ExploreCommand.class,
+            MemoryCommand.class,
             ReplayCommand.class,
             ShrinkCommand.class,
             ShowCommand.class,

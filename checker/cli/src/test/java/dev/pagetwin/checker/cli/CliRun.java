@@ -36,7 +36,7 @@ public record CliRun(int code, String out, String err) {
         for (Object argument : arguments) {
             args.add(argument.toString());
         }
-        args.add("--progress=none");
+        args.add(args.contains("--") ? args.indexOf("--") : args.size(), "--progress=none");
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         Interrupt interrupt = new Interrupt(new PrintWriter(err));

@@ -21,9 +21,12 @@ import dev.pagetwin.checker.memory.MemoryCall.Unit;
 import dev.pagetwin.checker.memory.MemoryCall.Write;
 import dev.pagetwin.checker.memory.MemoryMismatch.Evidence;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
+import dev.pagetwin.spec.memory.LinuxErrors.Oddity;
 import dev.pagetwin.spec.memory.Memory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -53,12 +56,19 @@ final class CallEdits {
                     + access.pointer().tag()
                     + Long.bitCount(access.pointer().highBits());
         }
+        if (call instanceof OnRange onRange && onRange.range().oddity() != Oddity.NONE) {
+            weight++;
+        }
         return weight
                 + switch (call) {
-                    case Mmap(Range range, Prot prot, boolean tagged) -> 2L * range.pages() + weightOf(prot, tagged);
+                    case Mmap mmap ->
+                        2L * mmap.range().pages()
+                                + weightOf(mmap.prot(), mmap.tagged())
+                                + mmap.flags().size();
                     case Mprotect(Range range, Prot prot, boolean tagged) ->
                         2L * range.pages() + weightOf(prot, tagged);
-                    case Mremap mremap -> 2L * mremap.range().pages() + 2L * mremap.newPages();
+                    case Mremap mremap ->
+                        2L * mremap.range().pages() + 2L * mremap.newPages() + (mremap.mayMove() ? 1 : 0);
                     case OnRange onRange -> 2L * onRange.range().pages();
                     case Store store -> store.value() == 1 ? 0 : 1;
                     // More than any offset and tag, so that a single access is simpler.
@@ -69,7 +79,7 @@ final class CallEdits {
     }
 
     private static int weightOf(Prot prot, boolean tagged) {
-        return (prot == Prot.RW ? 0 : 1) + (tagged ? 1 : 0);
+        return Prot.RW.ordinal() - prot.ordinal() + (tagged ? 1 : 0);
     }
 
     static long costOf(List<MemoryCall> calls, MemoryTraits traits) {
@@ -99,6 +109,26 @@ final class CallEdits {
         return Stream.of();
     }
 
+    /** Large steps that often work, and save many small ones: no earlier accesses, and no pages between the edges. */
+    static Stream<List<MemoryCall>> shortcuts(List<MemoryCall> calls) {
+        List<MemoryCall> earlier = calls.subList(0, calls.size() - 1);
+        long[] edges = sortedEdgesOf(calls);
+        LongUnaryOperator rank =
+                page -> page < 0 || page >= Integer.MAX_VALUE ? page : Arrays.binarySearch(edges, page);
+        return Stream.of(
+                Stream.concat(earlier.stream().filter(call -> !(call instanceof Access)), Stream.of(calls.getLast()))
+                        .toList(),
+                calls.stream().map(call -> mapPages(call, rank)).toList());
+    }
+
+    private static long[] sortedEdgesOf(List<MemoryCall> calls) {
+        return LongStream.concat(LongStream.of(0), calls.stream().flatMapToLong(CallEdits::edgesOf))
+                .filter(edge -> edge >= 0 && edge < Integer.MAX_VALUE)
+                .distinct()
+                .sorted()
+                .toArray();
+    }
+
     /** Changes that must be made in all calls at once: no tags, equal values, lower process numbers and offsets. */
     static Stream<List<MemoryCall>> plainerThroughout(List<MemoryCall> calls) {
         List<UnaryOperator<MemoryCall>> changes = new ArrayList<>();
@@ -119,7 +149,7 @@ final class CallEdits {
 
     private static MemoryCall untagged(MemoryCall call) {
         return switch (call) {
-            case Mmap mmap -> new Mmap(mmap.range(), mmap.prot(), /* tagged= */ false);
+            case Mmap mmap -> mmap.with(mmap.prot(), /* isTagged= */ false);
             case Mprotect mprotect -> new Mprotect(mprotect.range(), mprotect.prot(), /* tagged= */ false);
             case Stg stg -> new Store(stg.pointer().withTag(0), 1);
             case Ldg ldg -> new Load(ldg.pointer().withTag(0));
@@ -154,14 +184,14 @@ final class CallEdits {
                                 calls,
                                 index,
                                 call -> call instanceof Mmap mmap
-                                        ? new Mmap(mmap.range(), mprotect.prot(), mmap.tagged() || mprotect.tagged())
+                                        ? mmap.with(mprotect.prot(), mmap.tagged() || mprotect.tagged())
                                         : call,
                                 same),
                         without(
                                 calls,
                                 index,
                                 call -> call instanceof Mmap mmap
-                                        ? new Mmap(mmap.range(), mmap.prot(), mmap.tagged() || mprotect.tagged())
+                                        ? mmap.with(mmap.prot(), mmap.tagged() || mprotect.tagged())
                                         : call,
                                 same));
             case Mmap dropped -> {
@@ -178,16 +208,12 @@ final class CallEdits {
         long pages = Math.max(mmap.range().end(), other.end()) - first;
         // Ranges that are far apart would give a vast one.
         boolean isNear = pages <= 64L + mmap.range().pages() + other.pages() && pages < Integer.MAX_VALUE / 2;
-        return isNear ? new Mmap(new Range(mmap.range().pid(), first, (int) pages), mmap.prot(), mmap.tagged()) : mmap;
+        return isNear ? new Mmap(mmap.range().at(first, (int) pages), mmap.prot(), mmap.tagged(), mmap.flags()) : mmap;
     }
 
     /** Takes so many pages out of the address space, below a page that a call names. Ranges across them get shorter. */
     static Stream<List<MemoryCall>> fewerPages(List<MemoryCall> calls, int count) {
-        long[] edges = LongStream.concat(LongStream.of(0), calls.stream().flatMapToLong(CallEdits::edgesOf))
-                .filter(edge -> edge >= 0 && edge < Integer.MAX_VALUE)
-                .distinct()
-                .sorted()
-                .toArray();
+        long[] edges = sortedEdgesOf(calls);
         return IntStream.range(1, edges.length)
                 .filter(i -> edges[i] - edges[i - 1] >= count)
                 .mapToObj(i -> {
@@ -201,17 +227,15 @@ final class CallEdits {
         return IntStream.of(0, cut).boxed().flatMap(skipped -> {
             // The largest int is an invalid length, whose half may be a valid and vast one.
             UnaryOperator<Range> trim = range -> range.pages() > cut && range.pages() < Integer.MAX_VALUE
-                    ? new Range(range.pid(), range.page() + skipped, range.pages() - cut)
+                    ? range.at(range.page() + skipped, range.pages() - cut)
                     : range;
             MemoryCall trimmed = call.map(trim, UnaryOperator.identity());
             return switch (call) {
-                case Mremap mremap -> {
-                    Range target = trim.apply(mremap.target());
-                    yield Stream.of(
+                case Mremap mremap ->
+                    Stream.of(
                             trimmed,
-                            new Mremap(trim.apply(mremap.range()), mremap.to(), mremap.newPages()),
-                            new Mremap(mremap.range(), target.page(), target.pages()));
-                }
+                            mremap.with(trim.apply(mremap.range()), mremap.target()),
+                            mremap.with(mremap.range(), trim.apply(mremap.target())));
                 case Read(Unit unit, Pointer pointer, int length)
                 when length > cut -> Stream.of(new Read(unit, pointer.plus((long) skipped * unit.bytes), length - cut));
                 case Write(Unit unit, Pointer pointer, int length, Pattern pattern)
@@ -223,10 +247,29 @@ final class CallEdits {
     }
 
     static Stream<MemoryCall> plainer(MemoryCall call) {
+        return Stream.concat(
+                Stream.of(call.map(range -> range.with(Oddity.NONE), pointer -> pointer)), plainerArguments(call));
+    }
+
+    private static Stream<MemoryCall> plainerArguments(MemoryCall call) {
         return switch (call) {
-            case Mmap mmap -> Stream.of(new Mmap(mmap.range(), Prot.RW, mmap.tagged()), untagged(mmap));
+            case Mmap mmap ->
+                Stream.concat(
+                        Stream.of(
+                                mmap.with(Prot.RW, mmap.tagged()),
+                                mmap.with(Prot.RO, mmap.tagged()),
+                                untagged(mmap),
+                                new Mmap(mmap.range(), mmap.prot(), mmap.tagged())),
+                        Stream.of(MapFlag.values())
+                                .filter(mmap.flags()::contains)
+                                .map(flag -> new Mmap(mmap.range(), mmap.prot(), mmap.tagged(), Set.of(flag))));
+            case Mremap(Range range, int to, int newPages, boolean mayMove)
+            when mayMove -> Stream.of(new Mremap(range, range.page(), newPages), new Mremap(range, to, newPages));
             case Mprotect mprotect ->
-                Stream.of(new Mprotect(mprotect.range(), Prot.RW, mprotect.tagged()), untagged(mprotect));
+                Stream.of(
+                        new Mprotect(mprotect.range(), Prot.RW, mprotect.tagged()),
+                        new Mprotect(mprotect.range(), Prot.RO, mprotect.tagged()),
+                        untagged(mprotect));
             case Store(Pointer pointer, int value) ->
                 Stream.of(new Store(pointer, 1), new Store(pointer.withHighBits(0), value));
             case Read(Unit unit, Pointer pointer, int _) ->
@@ -293,6 +336,26 @@ final class CallEdits {
         return longer;
     }
 
+    /** The first calls, and then a look at each page that one of all the calls names, in each process. */
+    static List<MemoryCall> lookingAfter(int count, List<MemoryCall> calls, MemoryTraits traits) {
+        ChainDraft draft = new ChainDraft(traits);
+        calls.subList(0, count).forEach(draft::add);
+        List<Pointer> pages = draft.model.pids().stream()
+                .flatMap(pid -> calls.stream()
+                        .flatMapToLong(CallEdits::edgesOf)
+                        .flatMap(edge -> LongStream.of(edge - 1, edge))
+                        .filter(page -> page >= 0 && page < traits.limits().pages())
+                        .distinct()
+                        .sorted()
+                        .mapToObj(page -> new Pointer(pid, (int) page, 0)))
+                .toList();
+        for (Unit unit : Unit.values()) {
+            pages.forEach(page -> draft.add(new Read(unit, page, unit.inAPage())));
+        }
+        pages.forEach(draft::probe);
+        return draft.calls();
+    }
+
     static boolean hasTags(List<MemoryCall> calls) {
         return calls.stream().anyMatch(call -> !untagged(call).equals(call));
     }
@@ -341,7 +404,7 @@ final class CallEdits {
                     long first = change.applyAsLong(range.page());
                     boolean isExtreme = range.pages() < 1 || range.pages() == Integer.MAX_VALUE;
                     long pages = isExtreme ? range.pages() : change.applyAsLong(range.end()) - first;
-                    return new Range(range.pid(), (int) first, (int) pages);
+                    return range.at((int) first, (int) pages);
                 },
                 pointer -> pointer.plus((change.applyAsLong(pointer.page()) - pointer.page()) * Memory.PAGE));
     }

@@ -59,6 +59,13 @@ public final class CallShrinker {
         return again != null && again.isLike(failure) ? new CallShrinker(again, replay, progress).search() : failure;
     }
 
+    /** As {@link #shrink}, of a failure that has happened again. The result is never from another chain. */
+    static MemoryMismatch shrinkItsCalls(MemoryMismatch failure, Replay replay, Consumer<MemoryMismatch> progress) {
+        CallShrinker shrinker = new CallShrinker(failure, replay, progress);
+        shrinker.shrinkFully(failure);
+        return shrinker.shortest;
+    }
+
     /** A detour that no edit removes is often missing from another chain that fails, above all from a narrow one. */
     private MemoryMismatch search() {
         shrinkWithPageOut(shortest);
@@ -104,7 +111,9 @@ public final class CallShrinker {
         do {
             before = current;
             tryAll(_ -> CallEdits.singleReads(current));
+            tryAll(CallEdits::shortcuts);
             dropCalls();
+            tryAll(CallEdits::shortcuts);
             tryAll(CallEdits::plainerThroughout);
             if (current.calls().size() <= FEW_CALLS) {
                 for (int index = 0; index < current.calls().size(); index++) {

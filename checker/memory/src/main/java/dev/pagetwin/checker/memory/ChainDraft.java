@@ -3,8 +3,6 @@ package dev.pagetwin.checker.memory;
 import static dev.pagetwin.spec.memory.Memory.GRANULE;
 import static dev.pagetwin.spec.memory.Memory.PAGE;
 
-import dev.pagetwin.checker.memory.MemoryCall.Exit;
-import dev.pagetwin.checker.memory.MemoryCall.Fork;
 import dev.pagetwin.checker.memory.MemoryCall.Ldg;
 import dev.pagetwin.checker.memory.MemoryCall.Load;
 import dev.pagetwin.checker.memory.MemoryCall.Mmap;
@@ -16,19 +14,18 @@ import dev.pagetwin.checker.memory.MemoryCall.Range;
 import dev.pagetwin.checker.memory.MemoryCall.Read;
 import dev.pagetwin.checker.memory.MemoryCall.Stg;
 import dev.pagetwin.checker.memory.MemoryCall.Store;
-import dev.pagetwin.checker.memory.MemoryCall.Swapoff;
-import dev.pagetwin.checker.memory.MemoryCall.Swapon;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
 import dev.pagetwin.checker.memory.MemoryCall.Write;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.memory.Memory.Feature;
 import dev.pagetwin.spec.memory.Memory.Limits;
 import dev.pagetwin.spec.memory.MemorySpecification;
 import dev.pagetwin.spec.memory.MemorySpecification.Page;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -42,6 +39,7 @@ final class ChainDraft {
     final MemorySpecification model;
 
     private final List<MemoryCall> calls = new ArrayList<>();
+    private final Set<String> history = new HashSet<>();
 
     /** All that may be mapped, whatever the answers were. */
     private final List<Range> targets = new ArrayList<>();
@@ -52,19 +50,16 @@ final class ChainDraft {
         model = new MemorySpecification(limits);
     }
 
-    /** Leaves out whatever needs a feature that is lacking. Returns whether the specification accepts the call. */
+    /** Leaves out what the implementation lacks, or is to be spared. Returns whether the specification accepts it. */
     boolean add(MemoryCall call) {
-        boolean hasTags = traits.has(Feature.TAGS);
+        if (!traits.allows(call) || AllowedStates.isUnspecified(call, model)) {
+            return false;
+        }
+        boolean hasTags = traits.has(Ability.TAGS);
         return switch (call) {
-            case Mmap(Range range, Prot prot, boolean tagged) -> append(new Mmap(range, prot, tagged && hasTags));
+            case Mmap mmap -> append(mmap.with(mmap.prot(), mmap.tagged() && hasTags));
             case Mprotect(Range range, Prot prot, boolean tagged) ->
                 append(new Mprotect(range, prot, tagged && hasTags));
-            case Mremap _ -> traits.has(Feature.MREMAP) && append(call);
-            case Fork _, Exit _ -> traits.has(Feature.FORK) && append(call);
-            case Swapon _, Swapoff _ -> traits.has(Feature.SWAP) && append(call);
-            case Ldg _, Stg _ -> hasTags && append(call);
-            case Read read when read.unit() == Unit.TAG && !hasTags -> false;
-            case Write write when write.unit() == Unit.TAG && !hasTags -> false;
             case Read read when traits.inheritedRanges().contains(read.name()) -> readSingly(read);
             case Write write when traits.inheritedRanges().contains(write.name()) -> writeSingly(write, 1);
             default -> append(hasTags ? call : call.mapPointer(pointer -> pointer.withTag(0)));
@@ -72,10 +67,21 @@ final class ChainDraft {
     }
 
     private boolean append(MemoryCall call) {
+        if (!traits.avoided().isEmpty()) {
+            if (Trigger.isAny(traits.avoided(), call, model, history)) {
+                return false;
+            }
+            Trigger.addToHistory(call, model, history);
+        }
         calls.add(call);
         switch (call) {
             case Mmap mmap -> targets.add(mmap.range());
-            case Mremap mremap -> targets.add(mremap.target());
+            case Mremap mremap -> {
+                targets.add(mremap.target());
+                if (mremap.mayMove()) {
+                    targets.add(mremap.range().at(mremap.range().page(), mremap.newPages()));
+                }
+            }
             default -> {}
         }
         // Nobody asks what a read gives, and it changes nothing.
@@ -95,7 +101,7 @@ final class ChainDraft {
 
     /** @param step 1 or -1. A store that harms a neighbour goes unseen if that one is written next */
     boolean writeSingly(Write write, int step) {
-        if (write.unit() == Unit.TAG && !traits.has(Feature.TAGS)) {
+        if (!traits.allows(write)) {
             return false;
         }
         byte[] values = write.pattern().values(write.length());
@@ -171,6 +177,10 @@ final class ChainDraft {
                 .toList();
     }
 
+    List<MemoryCall> calls() {
+        return calls;
+    }
+
     /** Ends the chain. Once all is unmapped, a leak shows. */
     List<MemoryCall> unmapAll() {
         List<Range> hulls = new ArrayList<>();
@@ -178,7 +188,7 @@ final class ChainDraft {
         targets.sort(Comparator.comparingInt(Range::page));
         for (Range range : targets) {
             if (hulls.isEmpty() || hulls.getLast().end() < range.page()) {
-                hulls.add(range);
+                hulls.add(new Range(0, range.page(), range.pages()));
             } else if (hulls.getLast().end() < range.end()) {
                 int first = hulls.removeLast().page();
                 hulls.add(new Range(0, first, range.page() - first + range.pages()));

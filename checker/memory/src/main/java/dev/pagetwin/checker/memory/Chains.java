@@ -29,6 +29,10 @@ public final class Chains {
                     case 3, 11 -> journeys.next(random).map(next -> next.ofWholePages(Unit.TAG));
                     case 5 -> journeys.next(random).map(next -> next.ofSharedPages(number / TURNS));
                     case 6 -> journeys.next(random).map(next -> next.ofWholePages(Unit.BYTE));
+                    case 14 -> {
+                        Chain otherwise = narrow.next(random).value();
+                        yield journeys.next(random).map(next -> next.ofAdvice(number / TURNS, otherwise));
+                    }
                     case 2, 7, 10, 13, 15 -> wide.next(random);
                     default -> narrow.next(random);
                 };

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.memory;
 
+import dev.pagetwin.checker.memory.MemoryCall.Advise;
 import dev.pagetwin.checker.memory.MemoryCall.Exit;
 import dev.pagetwin.checker.memory.MemoryCall.Fork;
 import dev.pagetwin.checker.memory.MemoryCall.Mmap;
@@ -66,8 +67,14 @@ public final class JavaStatements {
     public static List<String> of(MemoryMismatch mismatch) {
         List<Template> statements = new ArrayList<>();
         for (int i = 0; i < mismatch.calls().size(); i++) {
+            MemoryCall call = mismatch.calls().get(i);
+            Answer answer = mismatch.answers().get(i);
             statements.add(
-                    expecting(mismatch.answers().get(i), callOf(mismatch.calls().get(i))));
+                    call instanceof Mremap mremap && mremap.mayMove() && !(answer instanceof Answer.Refusal)
+                            ? expecting(
+                                    new Answer.Value(answer.equals(Answer.MOVED) ? 1 : 0),
+                                    callOf(call).then(" ? 1 : 0"))
+                            : expecting(answer, callOf(call)));
         }
         Evidence evidence = mismatch.evidence();
         Evidence query = evidence instanceof Evidence.Thrown thrown ? thrown.query() : evidence;
@@ -107,14 +114,16 @@ public final class JavaStatements {
                         .then(");");
             case Answer.Value(int value) ->
                 new Template("MemoryContract.expect(%s, ", value).then(call).then(");");
-            case Answer.Done _, Answer.Contents _ -> call.then(";");
+            default -> call.then(";");
         };
     }
 
     private static Template callOf(MemoryCall call) {
         boolean needsArray = call instanceof Read || call instanceof Write;
-        Template start = new Template(
-                needsArray ? "MemoryContract." + call.name() + "(memory, " : "memory." + call.name() + "(");
+        boolean isExtended = Ability.EXTENDED.stream().anyMatch(ability -> ability.isNeededBy(call));
+        String receiver = isExtended ? "((ExtendedMemory) memory)." : "memory.";
+        Template start =
+                new Template(needsArray ? "MemoryContract." + call.name() + "(memory, " : receiver + call.name() + "(");
         Template where = switch (call) {
             case MemoryCall.OnRange onRange ->
                 new Template(
@@ -128,7 +137,8 @@ public final class JavaStatements {
             case Swapon(), Swapoff() -> new Template("");
         };
         Template rest = switch (call) {
-            case Mmap mmap -> new Template(", Prot." + mmap.prot() + ", " + mmap.tagged());
+            case Mmap mmap -> new Template(", Prot." + mmap.prot() + ", " + mmap.tagged() + flagsOf(mmap));
+            case Advise advise -> new Template(", ExtendedMemory.ForkAdvice." + advise.advice());
             case Mprotect mprotect -> new Template(", Prot." + mprotect.prot() + ", " + mprotect.tagged());
             case Mremap mremap -> new Template(", %s, %s", mremap.to(), mremap.newPages());
             case Store store -> new Template(", (byte) %s", store.value());
@@ -140,6 +150,15 @@ public final class JavaStatements {
             default -> new Template("");
         };
         return start.then(where).then(rest).then(")");
+    }
+
+    private static String flagsOf(Mmap mmap) {
+        return mmap.flags().isEmpty()
+                ? ""
+                : mmap.flags().stream()
+                        .sorted()
+                        .map(flag -> "ExtendedMemory.MapFlag." + flag)
+                        .collect(Collectors.joining(", ", ", java.util.Set.of(", ")"));
     }
 
     private static Template pointerOf(Pointer pointer) {

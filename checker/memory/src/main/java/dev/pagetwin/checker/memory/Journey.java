@@ -23,7 +23,7 @@ import dev.pagetwin.checker.memory.MemoryCall.Swapon;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
 import dev.pagetwin.checker.memory.MemoryCall.Write;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.memory.Memory.Feature;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
 import dev.pagetwin.spec.memory.MemorySpecification.Page;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -63,6 +63,7 @@ final class Journey {
 
     private final ChainDraft draft;
     private final boolean isTagged;
+    private final Set<MapFlag> flags;
     private final int offset;
     private Range range;
 
@@ -72,9 +73,10 @@ final class Journey {
     private int writes;
     private Range filled;
 
-    Journey(ChainDraft draft, Place place, int pages, boolean isTagged, int offset) {
+    Journey(ChainDraft draft, Place place, int pages, boolean isTagged, boolean isShared, int offset) {
         this.draft = draft;
         this.isTagged = isTagged;
+        flags = isShared ? Set.of(MapFlag.SHARED) : Set.of();
         this.offset = offset;
         range = new Range(0, place.firstPage(draft.traits, pages), pages);
         filled = new Range(0, 0, 0);
@@ -103,7 +105,7 @@ final class Journey {
     private void mapAnew() {
         int first = Math.max(0, range.page() - 1);
         int end = Math.clamp(range.end() + 1, 0, draft.limits.pages());
-        draft.add(new Mmap(new Range(range.pid(), first, end - first), Prot.RW, isTagged));
+        draft.add(new Mmap(new Range(range.pid(), first, end - first), Prot.RW, isTagged, flags));
         for (int page : ChainDraft.edgesOf(range)) {
             if (!range.contains(page)) {
                 draft.store(new Pointer(range.pid(), page, offset), -1);
@@ -159,7 +161,8 @@ final class Journey {
 
     /** Leaves copies of the filled page in many free frames, and looks for their remains in a new page. */
     void reuseFrames(boolean readsBytes, Choices choices) {
-        repeat(Math.clamp(draft.limits.ram() + 1, 2, 33), choices);
+        // A kernel hands out the frame that was freed last.
+        repeat(draft.traits.isKernel() ? 2 : Math.clamp(draft.limits.ram() + 1, 2, 33), choices);
         if (choices.first) {
             draft.add(new DontNeed(range));
         } else {
@@ -275,7 +278,7 @@ final class Journey {
     }
 
     private void moveTo(Range target, boolean replacesPages) {
-        if (replacesPages && draft.traits.has(Feature.MREMAP)) {
+        if (replacesPages && draft.traits.has(Ability.MREMAP)) {
             draft.add(new Mmap(target, Prot.RW, !isTagged));
             List.of(0, target.pages() - 1)
                     .forEach(index -> draft.store(at(target, index).plus(1), -1));
@@ -290,7 +293,7 @@ final class Journey {
     private void resize(Choices choices) {
         long wanted = choices.first ? range.pages() : 1 + choices.pick.below(range.pages());
         int added = Math.toIntExact(Math.min(wanted, draft.limits.pages() - range.end()));
-        if (added == 0 || !draft.traits.has(Feature.MREMAP)) {
+        if (added == 0 || !draft.traits.has(Ability.MREMAP)) {
             return;
         }
         Range tail = new Range(range.pid(), range.page() + range.pages(), added);
@@ -402,7 +405,7 @@ final class Journey {
     private void write(int pid, boolean bytes, boolean tags) {
         makeWritable(range.in(pid));
         writes++;
-        boolean writesTags = tags && isTagged && draft.traits.has(Feature.TAGS);
+        boolean writesTags = tags && isTagged && draft.traits.has(Ability.TAGS);
         for (int index : marks) {
             Pointer pointer = at(range.in(pid), index);
             if (writesTags) {

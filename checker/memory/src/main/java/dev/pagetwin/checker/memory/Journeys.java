@@ -15,7 +15,6 @@ import dev.pagetwin.checker.memory.Journey.Choices;
 import dev.pagetwin.checker.memory.Journey.Stage;
 import dev.pagetwin.checker.memory.MemoryCall.Pattern;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
-import dev.pagetwin.spec.memory.Memory.Feature;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -37,7 +36,13 @@ record Journeys(
     /** A range of up to this power of two may have contents in each page. */
     private static final int DENSE_POWER = 12;
 
+    /** A page table's worth, since a kernel's faults are slow. */
+    private static final int DENSE_POWER_OF_KERNEL = 9;
+
     private static final int MOST_SHARERS = 16;
+
+    /** In the specification, a write to a shared page looks at all mapped ones. */
+    private static final int LONGEST_SHARED = 129;
 
     static Arbitrary<Journeys> arbitrary() {
         List<Stage> stages = List.of(Stage.values());
@@ -59,14 +64,15 @@ record Journeys(
         return traits -> {
             int powers = Math.clamp(traits.greatestPower(), 1, LONGEST_POWER);
             int round = number / powers;
+            int densePower = traits.isKernel() ? DENSE_POWER_OF_KERNEL : DENSE_POWER;
             // The longest ranges would take most of the time.
-            int power = 1 + number % (round < 3 ? powers : Math.min(powers, DENSE_POWER));
+            int power = 1 + number % (round < 3 ? powers : Math.min(powers, densePower));
             int excess = List.of(1, 0, pick.below(1 << power), -1).get(round % 4);
             // A small machine has rounds to spare, for each short length.
             boolean takesAnyLength = round >= 4 && powers <= 8 && number < 4 * powers + 64;
             Journey journey = start(traits, takesAnyLength ? 1 + number % 64 : (1 << power) + excess, isTagged);
             // Without this shift, a length would always be dense, or never.
-            boolean isDense = power <= DENSE_POWER && (round + round / 4 + power) % (power > 7 ? 3 : 2) == 0;
+            boolean isDense = power <= densePower && (round + round / 4 + power) % (power > 7 ? 3 : 2) == 0;
             journey.mark(isDense);
             journey.take(stages, choices);
             journey.discardInEachWay(choices);
@@ -79,7 +85,7 @@ record Journeys(
     Chain ofWholePages(Unit unit) {
         return traits -> {
             boolean fillsBytes = unit == Unit.BYTE || traits.copiesRanges();
-            if (!fillsBytes && !traits.has(Feature.TAGS)) {
+            if (!fillsBytes && !traits.has(Ability.TAGS)) {
                 return ofSharedPages(pick.number()).callsFor(traits);
             }
             Journey journey = start(traits, pick.from(List.of(1, 1, 2, traits.block())), isTagged || !fillsBytes);
@@ -97,16 +103,34 @@ record Journeys(
             Journey journey = start(traits, 1 + pick.below(2), isTagged);
             journey.mark(/* isDense= */ true);
             int most = Math.clamp(traits.limits().processes(), 2, MOST_SHARERS);
-            for (int turn = 0; turn < 3; turn++) {
+            // An emulator's fork takes as long as a thousand other calls.
+            boolean savesForks = traits.isKernel() && number % 4 != 1;
+            for (int turn = savesForks ? 2 : 0; turn < 3; turn++) {
                 journey.share(most - (turn == 0 ? 0 : (2 * number + turn) % (most - 1)), choices.get(turn));
             }
-            journey.repeat(number % 8 == 1 ? 260 : 18, choices.getLast());
+            if (!savesForks) {
+                journey.repeat(number % (traits.isKernel() ? 32 : 8) == 1 ? 260 : 18, choices.getLast());
+            }
             return journey.end();
         };
     }
 
+    Chain ofAdvice(int number, Chain otherwise) {
+        return traits -> {
+            boolean hasAdvice = traits.has(Ability.DONTFORK) || traits.has(Ability.WIPEONFORK);
+            if (!hasAdvice || traits.limits().pages() < AdvisedRange.PAGES) {
+                return otherwise.callsFor(traits);
+            }
+            // Only every other round has tags, so that a bug of tags hides none of advice.
+            boolean hasTags = number / 4 % 2 == 1;
+            return new AdvisedRange(new ChainDraft(traits), place.firstPage(traits, AdvisedRange.PAGES), hasTags)
+                    .chain(number);
+        };
+    }
+
     private Journey start(MemoryTraits traits, int pages, boolean tagged) {
+        boolean isShared = traits.has(Ability.SHARED) && pages <= LONGEST_SHARED && pattern.seed() % 4 == 0;
         return new Journey(
-                new ChainDraft(traits), place, Math.min(pages, traits.limits().pages()), tagged, offset);
+                new ChainDraft(traits), place, Math.min(pages, traits.limits().pages()), tagged, isShared, offset);
     }
 }

@@ -4,10 +4,14 @@ import static dev.pagetwin.spec.memory.Memory.GRANULE;
 import static dev.pagetwin.spec.memory.Memory.PAGE;
 
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory;
+import dev.pagetwin.spec.memory.ExtendedMemory.ForkAdvice;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
+import dev.pagetwin.spec.memory.LinuxErrors.Oddity;
 import dev.pagetwin.spec.memory.Memory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.SplittableRandom;
+import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import java.util.function.UnaryOperator;
 
@@ -19,19 +23,61 @@ public sealed interface MemoryCall {
 
     sealed interface Access extends MemoryCall {
         Pointer pointer();
+
+        default Unit unit() {
+            return this instanceof Ldg || this instanceof Stg ? Unit.TAG : Unit.BYTE;
+        }
+
+        default int length() {
+            return 1;
+        }
+
+        default boolean writes() {
+            return this instanceof Store || this instanceof Stg || this instanceof Write;
+        }
+
+        /** The pages that it touches. */
+        default Range range() {
+            Pointer first = pointer();
+            int last = first.plus((length() - 1L) * unit().bytes).page;
+            return new Range(first.pid, first.page, length() == 0 ? 0 : last - first.page + 1);
+        }
     }
 
-    record Mmap(Range range, Prot prot, boolean tagged) implements OnRange {}
+    record Mmap(Range range, Prot prot, boolean tagged, Set<MapFlag> flags) implements OnRange {
+        public Mmap(Range range, Prot prot, boolean tagged) {
+            this(range, prot, tagged, Set.of());
+        }
+
+        Mmap with(Prot newProt, boolean isTagged) {
+            return new Mmap(range, newProt, isTagged, flags);
+        }
+    }
 
     record Munmap(Range range) implements OnRange {}
 
     record Mprotect(Range range, Prot prot, boolean tagged) implements OnRange {}
 
-    record Mremap(Range range, int to, int newPages) implements OnRange {
+    record Mremap(Range range, int to, int newPages, boolean mayMove) implements OnRange {
+        public Mremap(Range range, int to, int newPages) {
+            this(range, to, newPages, /* mayMove= */ false);
+        }
+
         public Range target() {
             return new Range(range.pid, to, newPages);
         }
+
+        /** Whether this is {@code MREMAP_FIXED}. */
+        public boolean isFixed() {
+            return !mayMove && to != range.page;
+        }
+
+        Mremap with(Range source, Range target) {
+            return new Mremap(source, target.page, target.pages, mayMove);
+        }
     }
+
+    record Advise(Range range, ForkAdvice advice) implements OnRange {}
 
     record DontNeed(Range range) implements OnRange {}
 
@@ -97,9 +143,14 @@ public sealed interface MemoryCall {
         }
     }
 
-    record Range(int pid, int page, int pages) {
+    /** @param oddity only a kernel gets one */
+    record Range(int pid, int page, int pages, Oddity oddity) {
+        public Range(int pid, int page, int pages) {
+            this(pid, page, pages, Oddity.NONE);
+        }
+
         /** The page behind the last. */
-        long end() {
+        public long end() {
             return (long) page + pages;
         }
 
@@ -108,7 +159,19 @@ public sealed interface MemoryCall {
         }
 
         Range in(int otherPid) {
-            return new Range(otherPid, page, pages);
+            return new Range(otherPid, page, pages, oddity);
+        }
+
+        Range at(int firstPage, int count) {
+            return new Range(pid, firstPage, count, oddity);
+        }
+
+        Range with(Oddity other) {
+            return new Range(pid, page, pages, other);
+        }
+
+        public boolean overlaps(Range other) {
+            return page < other.end() && other.page < end();
         }
     }
 
@@ -148,16 +211,18 @@ public sealed interface MemoryCall {
 
     /**
      * Pseudo-random bytes, which serve as tags too. The seed 0 gives zeros. Any other gives no zero byte and no zero
-     * tag, so that each loss shows.
+     * tag, so that each loss shows. {@code fill} in {@code calls.h} has the same formula.
      *
      * @param run how often each value is repeated
      */
     record Pattern(int seed, int run) {
         byte[] values(int length) {
             byte[] values = new byte[length];
-            SplittableRandom random = new SplittableRandom(seed);
-            for (int i = 0; seed != 0 && i < length; i++) {
-                values[i] = i % run == 0 ? (byte) (random.nextInt(16) << 4 | random.nextInt(1, 16)) : values[i - 1];
+            int random = seed;
+            for (int i = 0; seed != 0 && i < length; i += run) {
+                random = random * 1664525 + 1013904223;
+                byte value = (byte) (random >>> 16 & 0xf0 | 1 + ((random >>> 20) * 15 >>> 12));
+                Arrays.fill(values, i, Math.min(length, i + run), value);
             }
             return values;
         }
@@ -165,13 +230,30 @@ public sealed interface MemoryCall {
 
     /** Makes the call. Any exception but a refusal passes through. */
     default Answer answerOf(Memory memory) {
+        if (this instanceof OnRange call && call.range().oddity.voidsCall()) {
+            boolean mayBeEmpty = !(this instanceof Mmap || this instanceof Munmap || this instanceof Mremap);
+            return mayBeEmpty && call.range().oddity == Oddity.EMPTY
+                    ? Answer.DONE
+                    : new Answer.Refusal(Memory.Reason.INVALID);
+        }
         try {
             switch (this) {
-                case Mmap(Range r, Prot prot, boolean tagged) -> memory.mmap(r.pid, r.page, r.pages, prot, tagged);
+                case Mmap(Range r, Prot prot, boolean tagged, Set<MapFlag> flags)
+                when flags.isEmpty() -> memory.mmap(r.pid, r.page, r.pages, prot, tagged);
+                case Mmap(Range r, Prot prot, boolean tagged, Set<MapFlag> flags) ->
+                    ((ExtendedMemory) memory).mmap(r.pid, r.page, r.pages, prot, tagged, flags);
+                case Advise(Range r, ForkAdvice advice) ->
+                    ((ExtendedMemory) memory).advise(r.pid, r.page, r.pages, advice);
                 case Munmap(Range r) -> memory.munmap(r.pid, r.page, r.pages);
                 case Mprotect(Range r, Prot prot, boolean tagged) ->
                     memory.mprotect(r.pid, r.page, r.pages, prot, tagged);
-                case Mremap(Range r, int to, int newPages) -> memory.mremap(r.pid, r.page, r.pages, to, newPages);
+                case Mremap(Range r, int to, int newPages, boolean mayMove) -> {
+                    if (!mayMove) {
+                        memory.mremap(r.pid, r.page, r.pages, to, newPages);
+                    } else if (((ExtendedMemory) memory).mremapMayMove(r.pid, r.page, r.pages, to, newPages)) {
+                        return Answer.MOVED;
+                    }
+                }
                 case DontNeed(Range r) -> memory.dontNeed(r.pid, r.page, r.pages);
                 case PageOut(Range r) -> memory.pageOut(r.pid, r.page, r.pages);
                 case Fork(int pid, int child) -> memory.fork(pid, child);
@@ -203,7 +285,8 @@ public sealed interface MemoryCall {
             case Mmap _ -> "mmap";
             case Munmap _ -> "munmap";
             case Mprotect _ -> "mprotect";
-            case Mremap _ -> "mremap";
+            case Mremap mremap -> mremap.mayMove ? "mremapMayMove" : "mremap";
+            case Advise _ -> "advise";
             case DontNeed _ -> "dontNeed";
             case PageOut _ -> "pageOut";
             case Fork _ -> "fork";
@@ -219,17 +302,26 @@ public sealed interface MemoryCall {
         };
     }
 
+    /** The process that makes the call. */
+    default int caller() {
+        return switch (this) {
+            case OnRange call -> call.range().pid;
+            case Access call -> call.pointer().pid;
+            case Fork fork -> fork.pid;
+            case Exit exit -> exit.pid;
+            case Swapon(), Swapoff() -> 0;
+        };
+    }
+
     /** The same call with other ranges and pointers. A process alone is passed as a pointer to its page 0. */
     default MemoryCall map(UnaryOperator<Range> ranges, UnaryOperator<Pointer> pointers) {
         IntUnaryOperator pids = pid -> pointers.apply(new Pointer(pid, 0, 0)).pid;
         return switch (this) {
-            case Mmap(Range range, Prot prot, boolean tagged) -> new Mmap(ranges.apply(range), prot, tagged);
+            case Mmap mmap -> new Mmap(ranges.apply(mmap.range), mmap.prot, mmap.tagged, mmap.flags);
             case Munmap(Range range) -> new Munmap(ranges.apply(range));
             case Mprotect(Range range, Prot prot, boolean tagged) -> new Mprotect(ranges.apply(range), prot, tagged);
-            case Mremap mremap -> {
-                Range target = ranges.apply(mremap.target());
-                yield new Mremap(ranges.apply(mremap.range), target.page, target.pages);
-            }
+            case Mremap mremap -> mremap.with(ranges.apply(mremap.range), ranges.apply(mremap.target()));
+            case Advise(Range range, ForkAdvice advice) -> new Advise(ranges.apply(range), advice);
             case DontNeed(Range range) -> new DontNeed(ranges.apply(range));
             case PageOut(Range range) -> new PageOut(ranges.apply(range));
             case Fork(int pid, int child) -> new Fork(pids.applyAsInt(pid), pids.applyAsInt(child));

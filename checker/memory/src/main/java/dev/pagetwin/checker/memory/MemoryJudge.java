@@ -1,13 +1,16 @@
 package dev.pagetwin.checker.memory;
 
 import dev.pagetwin.checker.memory.MemoryCall.Access;
+import dev.pagetwin.checker.memory.MemoryCall.Range;
 import dev.pagetwin.checker.memory.MemoryCall.Store;
 import dev.pagetwin.checker.memory.MemoryMismatch.Evidence;
 import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.MemorySpecification;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -19,7 +22,6 @@ public final class MemoryJudge {
     /** With more mapped pages, only the blocks that an access has touched are checked after it. */
     private static final int FEW_PAGES = 256;
 
-    private final Memory memory;
     private final MemoryTraits traits;
     private final MemoryTally tally;
     private final CallTimer timer;
@@ -27,12 +29,29 @@ public final class MemoryJudge {
     private final List<MemoryCall> calls = new ArrayList<>();
     private final List<Answer> answers = new ArrayList<>();
 
-    private MemoryJudge(Memory memory, MemoryTraits traits, MemoryTally tally, CallTimer timer) {
-        this.memory = memory;
+    private MemoryJudge(MemoryTraits traits, MemoryTally tally, CallTimer timer) {
         this.traits = traits;
         this.tally = tally;
         this.timer = timer;
         states = new AllowedStates(traits.limits());
+    }
+
+    /**
+     * Judges what a kernel has answered to a whole chain.
+     *
+     * @param found ends early only with a silence
+     * @throws MemoryMismatch if the kernel is wrong
+     */
+    static void judge(List<MemoryCall> chain, List<Answer> found, MemoryTraits traits, MemoryTally tally) {
+        MemoryJudge judge = new MemoryJudge(traits, tally, new CallTimer());
+        Iterator<Answer> next = found.iterator();
+        judge.judge(chain, call -> {
+            Answer answer = next.next();
+            if (answer instanceof Answer.SwappedOut(int pages) && call instanceof MemoryCall.PageOut(Range range)) {
+                tally.countSwappedOut(pages, range, judge.states.first());
+            }
+            judge.compare(call, answer instanceof Answer.SwappedOut ? Answer.DONE : answer);
+        });
     }
 
     /**
@@ -48,7 +67,12 @@ public final class MemoryJudge {
             MemoryTraits traits = timer.time(
                     () -> MemoryTraits.of(memory),
                     limit -> hangOf("limits(), lacks(), contPtes() or inUse(), right after boot(),", limit));
-            new MemoryJudge(memory, traits, tally, timer).judge(chain.callsFor(traits));
+            MemoryJudge judge = new MemoryJudge(traits, tally, timer);
+            judge.judge(chain.callsFor(traits), call -> {
+                judge.compare(call, judge.ask(() -> call.answerOf(memory), /* query= */ null));
+                judge.checkBlocks(memory, call);
+                judge.checkLeaks(memory, call);
+            });
         }
     }
 
@@ -66,23 +90,20 @@ public final class MemoryJudge {
         return new AssertionError(method + " does not return: found no answer within " + limit.toMillis() + " ms");
     }
 
-    private void judge(List<MemoryCall> chain) {
+    private void judge(List<MemoryCall> chain, Consumer<MemoryCall> check) {
         tally.begin(traits);
         for (MemoryCall call : chain) {
-            compare(call);
-            checkBlocks(call);
-            checkLeaks(call);
-            if (states.count() > MOST_STATES) {
+            if (states.count() > MOST_STATES || states.leaveUnspecified(call)) {
                 tally.countCutShort();
                 break;
             }
+            calls.add(call);
+            check.accept(call);
         }
         tally.end(states.followedRules());
     }
 
-    private void compare(MemoryCall call) {
-        calls.add(call);
-        Answer found = ask(() -> call.answerOf(memory), /* query= */ null);
+    private void compare(MemoryCall call, Answer found) {
         List<Answer> right = states.follow(call, found);
         if (!right.isEmpty()) {
             answers.add(right.getFirst());
@@ -92,7 +113,7 @@ public final class MemoryJudge {
         tally.count(call, found, states.first());
     }
 
-    private void checkBlocks(MemoryCall call) {
+    private void checkBlocks(Memory memory, MemoryCall call) {
         int size = traits.contPtes();
         if (size == 0) {
             return;
@@ -101,7 +122,7 @@ public final class MemoryJudge {
         if (call instanceof Access access && (state.mappedPages() > FEW_PAGES || isInPageOfLast(access))) {
             int page = access.pointer().page();
             if (state.exists(access.pointer().pid()) && page < traits.limits().pages()) {
-                checkBlock(access.pointer().pid(), page - page % size);
+                checkBlock(memory, access.pointer().pid(), page - page % size);
             }
             return;
         }
@@ -109,7 +130,7 @@ public final class MemoryJudge {
             Integer page = state.pagesOf(pid).ceilingKey(0);
             while (page != null) {
                 int first = page - page % size;
-                checkBlock(pid, first);
+                checkBlock(memory, pid, first);
                 page = state.pagesOf(pid).ceilingKey(Math.clamp((long) first + size, 0, Integer.MAX_VALUE));
             }
         }
@@ -124,7 +145,7 @@ public final class MemoryJudge {
                 && last.pointer().page() == access.pointer().page();
     }
 
-    private void checkBlock(int pid, int first) {
+    private void checkBlock(Memory memory, int pid, int first) {
         ContpteBlock block = ask(() -> ContpteBlock.read(memory, pid, first), new Evidence.BrokenBlock(pid, first, ""));
         if (!block.isWhole()) {
             throw mismatch(new Evidence.BrokenBlock(pid, first, block.toString()));
@@ -134,16 +155,16 @@ public final class MemoryJudge {
         }
     }
 
-    private void checkLeaks(MemoryCall call) {
+    private void checkLeaks(Memory memory, MemoryCall call) {
         if (!traits.countsUse()) {
             return;
         }
         // A count that is always 0 checks nothing.
-        if (call instanceof Store && !tally.hasSeenUse() && inUse() != 0) {
+        if (call instanceof Store && !tally.hasSeenUse() && inUse(memory) != 0) {
             tally.countUse();
         }
         if (states.haveNothingMapped()) {
-            long inUse = inUse();
+            long inUse = inUse(memory);
             if (inUse != 0) {
                 throw mismatch(new Evidence.Leak(inUse));
             }
@@ -151,7 +172,7 @@ public final class MemoryJudge {
         }
     }
 
-    private long inUse() {
+    private long inUse(Memory memory) {
         return ask(() -> memory.inUse().orElseThrow(), new Evidence.Leak(0));
     }
 

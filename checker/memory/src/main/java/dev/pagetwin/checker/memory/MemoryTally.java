@@ -9,10 +9,8 @@ import dev.pagetwin.checker.memory.MemoryCall.Range;
 import dev.pagetwin.checker.memory.MemoryCall.Read;
 import dev.pagetwin.checker.memory.MemoryCall.Store;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.memory.LinuxOutcomes.Rule;
 import dev.pagetwin.spec.memory.Memory;
-import dev.pagetwin.spec.memory.Memory.Feature;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.MemorySpecification;
 import java.nio.ByteBuffer;
@@ -45,6 +43,8 @@ public final class MemoryTally {
     private int longestArray;
     private int mostProcesses = 1;
     private long wholePages;
+    private long swappedOut;
+    private long taggedSwappedOut;
     private boolean hasLoadedAStore;
     private boolean hasSeenBlock;
     private boolean hasSeenUse;
@@ -65,16 +65,23 @@ public final class MemoryTally {
 
     void count(MemoryCall call, Answer answer, MemorySpecification after) {
         calls++;
-        if (answer instanceof Answer.Refusal refusal) {
+        if ((answer instanceof Answer.Failure failure ? failure.asRefusal() : answer)
+                instanceof Answer.Refusal refusal) {
             reached.add(refusal.reason().name());
             return;
         }
         reached.add(call.name());
+        if (call instanceof MemoryCall.OnRange) {
+            Ability.EXTENDED.stream()
+                    .filter(ability -> ability.isNeededBy(call))
+                    .forEach(ability -> reached.add(ability.toString()));
+        }
         if (call instanceof MemoryCall.Write write) {
             longestArray = Math.max(longestArray, write.length() / write.unit().inAPage());
         }
         switch (call) {
-            case Mmap(Range range, Prot _, boolean _) -> longestMapping = Math.max(longestMapping, range.pages());
+            case Mmap mmap ->
+                longestMapping = Math.max(longestMapping, mmap.range().pages());
             case Fork _ -> mostProcesses = Math.max(mostProcesses, after.pids().size());
             case Store _ -> storesOfChain++;
             case Load(Pointer pointer) -> countLoad(pointer, answer);
@@ -108,6 +115,15 @@ public final class MemoryTally {
         return contents.size();
     }
 
+    /** A kernel does not say which pages have gone, so the untagged ones count as the first. */
+    void countSwappedOut(int pages, Range range, MemorySpecification state) {
+        long untagged = state.pagesOf(range.pid()).subMap(range.page(), range.page() + range.pages()).values().stream()
+                .filter(page -> !page.tagged())
+                .count();
+        swappedOut += pages;
+        taggedSwappedOut += Math.max(0, pages - untagged);
+    }
+
     void countBlock() {
         hasSeenBlock = true;
     }
@@ -138,6 +154,10 @@ public final class MemoryTally {
         return chains;
     }
 
+    public long calls() {
+        return calls;
+    }
+
     /** Without this, the chains have tested nothing. */
     public boolean hasLoadedAStore() {
         return hasLoadedAStore;
@@ -161,8 +181,9 @@ public final class MemoryTally {
             checks.add("contpte blocks");
         }
         List<String> lines = new ArrayList<>();
-        lines.add(count(chains, "chain") + ", " + number(chainsUnderPressure) + " under memory pressure, "
-                + count(calls, "call") + (checks.isEmpty() ? "" : ", checked for " + String.join(" and ", checks)));
+        String pressure = tested.isKernel() ? "" : number(chainsUnderPressure) + " under memory pressure, ";
+        lines.add(count(chains, "chain") + ", " + pressure + count(calls, "call")
+                + (checks.isEmpty() ? "" : ", checked for " + String.join(" and ", checks)));
         String budget = tested.copiesRanges()
                 ? ", and arrays of " + count(longestArray, "page")
                 : ", within a budget of single calls; override " + String.join(", ", tested.inheritedRanges())
@@ -170,6 +191,10 @@ public final class MemoryTally {
         lines.add("reached: a range of " + count(longestMapping, "page") + "; " + mostProcesses
                 + (mostProcesses == 1 ? " process; " : " processes; ") + count(wholePages, "whole page") + " compared"
                 + budget);
+        if (swappedOut > 0) {
+            lines.add("swapped out: " + count(swappedOut, "page") + ", at least " + number(taggedSwappedOut)
+                    + " of them tagged");
+        }
         if (!chainsOfRule.isEmpty()) {
             lines.add(chainsOfRule.entrySet().stream()
                     .map(rule -> rule.getKey() + " in " + count(rule.getValue(), "chain"))
@@ -185,15 +210,39 @@ public final class MemoryTally {
 
     private List<String> untested(MemoryTraits tested) {
         List<String> lacking = new ArrayList<>();
-        List<String> missed = new ArrayList<>(List.of("mmap", "munmap", "mprotect", "dontNeed", "pageOut"));
-        for (Feature feature : Feature.values()) {
-            if (tested.has(feature)) {
-                missed.addAll(goalsOf(feature));
-            } else {
-                lacking.add(feature.name().toLowerCase(Locale.ROOT));
+        List<String> missed = new ArrayList<>(List.of("mmap", "munmap"));
+        for (Ability ability : Ability.values()) {
+            if (tested.has(ability)) {
+                missed.addAll(goalsOf(ability));
+            } else if (tested.isKernel() || !Ability.EXTENDED.contains(ability)) {
+                lacking.add(ability.toString());
             }
         }
         missed.removeAll(reached);
+        if (!tested.isKernel()) {
+            addGapsOfJava(tested, lacking, missed);
+        } else if (tested.has(Ability.SWAP) && swappedOut == 0) {
+            missed.add("a page that has left RAM");
+        }
+
+        List<String> untested = new ArrayList<>();
+        if (!lacking.isEmpty()) {
+            untested.add((tested.isKernel() ? "" : "it lacks ") + String.join(", ", lacking));
+        }
+        if (!missed.isEmpty()) {
+            untested.add("no chain reached " + String.join(", ", missed));
+        }
+        if (chainsCutShort > 0) {
+            untested.add("the end of " + count(chainsCutShort, "chain") + " whose refusals left too many states open");
+        }
+        untested.add(
+                tested.isKernel()
+                        ? "leaks, races and memory pressure"
+                        : "whether pageOut swaps a page out, which no call can see");
+        return untested;
+    }
+
+    private void addGapsOfJava(MemoryTraits tested, List<String> lacking, List<String> missed) {
         if (!tested.countsUse()) {
             lacking.add("inUse() for leaks");
         } else if (!hasCheckedLeaks) {
@@ -207,27 +256,19 @@ public final class MemoryTally {
         if (chainsUnderPressure == 0) {
             missed.add("memory pressure");
         }
-
-        List<String> untested = new ArrayList<>();
-        if (!lacking.isEmpty()) {
-            untested.add("it lacks " + String.join(", ", lacking));
+        if (!tested.isExtended()) {
+            lacking.add("the calls of ExtendedMemory");
         }
-        if (!missed.isEmpty()) {
-            untested.add("no chain reached " + String.join(", ", missed));
-        }
-        if (chainsCutShort > 0) {
-            untested.add("the end of " + count(chainsCutShort, "chain") + " whose refusals left too many states open");
-        }
-        untested.add("whether pageOut swaps a page out, which no call can see");
-        return untested;
     }
 
-    private static List<String> goalsOf(Feature feature) {
-        return switch (feature) {
+    private static List<String> goalsOf(Ability ability) {
+        return switch (ability) {
             case TAGS -> List.of("ldg", "stg", Reason.TAG_CHECK.name());
             case SWAP -> List.of("swapon", "swapoff");
             case FORK -> List.of("fork", "exit");
-            case MREMAP -> List.of("mremap");
+            case DONTNEED -> List.of("dontNeed");
+            case PAGEOUT -> List.of("pageOut");
+            default -> List.of(ability.toString());
         };
     }
 

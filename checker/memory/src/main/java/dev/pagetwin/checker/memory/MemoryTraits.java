@@ -1,10 +1,11 @@
 package dev.pagetwin.checker.memory;
 
+import dev.pagetwin.spec.memory.ExtendedMemory;
 import dev.pagetwin.spec.memory.Memory;
-import dev.pagetwin.spec.memory.Memory.Feature;
 import dev.pagetwin.spec.memory.Memory.Limits;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -16,9 +17,23 @@ import java.util.stream.Stream;
  *
  * @param inheritedRanges the names of the methods on ranges that it has use for, but does not override. In place of
  *     those, a chain makes the single calls, so that each is judged and timed by itself
+ * @param isKernel whether it takes real system calls, and so odd arguments, and is held to errnos
+ * @param avoided the calls that a chain leaves out, since a known bug would end it there
  */
 public record MemoryTraits(
-        Limits limits, Set<Feature> lacks, int contPtes, boolean countsUse, List<String> inheritedRanges) {
+        Limits limits,
+        Set<Ability> lacks,
+        int contPtes,
+        boolean countsUse,
+        List<String> inheritedRanges,
+        boolean isKernel,
+        List<Trigger> avoided) {
+    /** As many as share a page in a chain. */
+    private static final int KERNEL_PROCESSES = 16;
+
+    /** The pages of a folio of 64K, and of a contpte block. */
+    private static final int KERNEL_BLOCK = 16;
+
     private static final ClassValue<Set<String>> INHERITED = new ClassValue<>() {
         @Override
         protected Set<String> computeValue(Class<?> type) {
@@ -47,9 +62,14 @@ public record MemoryTraits(
 
     /** @throws IllegalArgumentException if no memory can have such sizes */
     public static MemoryTraits of(Memory memory) {
-        Set<Feature> lacks = Set.copyOf(Objects.requireNonNull(memory.lacks(), "lacks() returns null"));
+        Set<Ability> lacks = EnumSet.noneOf(Ability.class);
+        Objects.requireNonNull(memory.lacks(), "lacks() returns null")
+                .forEach(feature -> lacks.add(Ability.valueOf(feature.name())));
+        if (!(memory instanceof ExtendedMemory)) {
+            lacks.addAll(Ability.EXTENDED);
+        }
         List<String> inherited = Stream.of("loadRange", "storeRange", "ldgRange", "stgRange")
-                .limit(lacks.contains(Feature.TAGS) ? 2 : 4)
+                .limit(lacks.contains(Ability.TAGS) ? 2 : 4)
                 .filter(INHERITED.get(memory.getClass())::contains)
                 .toList();
         return new MemoryTraits(
@@ -57,11 +77,45 @@ public record MemoryTraits(
                 lacks,
                 memory.contPtes(),
                 memory.inUse().isPresent(),
-                inherited);
+                inherited,
+                /* isKernel= */ false,
+                /* avoided= */ List.of());
     }
 
-    boolean has(Feature feature) {
-        return !lacks.contains(feature);
+    /** A kernel must not run out of memory for so few pages. */
+    public static MemoryTraits ofKernel(int pages, Set<Ability> lacks) {
+        return new MemoryTraits(
+                new Limits(KERNEL_PROCESSES, pages, /* ram= */ (long) KERNEL_PROCESSES * pages, /* swap= */ 0),
+                lacks,
+                /* contPtes= */ 0,
+                /* countsUse= */ false,
+                /* inheritedRanges= */ List.of(),
+                /* isKernel= */ true,
+                /* avoided= */ List.of());
+    }
+
+    MemoryTraits avoiding(List<Trigger> triggers) {
+        return new MemoryTraits(limits, lacks, contPtes, countsUse, inheritedRanges, isKernel, triggers);
+    }
+
+    public boolean has(Ability ability) {
+        return !lacks.contains(ability);
+    }
+
+    public boolean allows(MemoryCall call) {
+        if (call instanceof MemoryCall.Access access) {
+            return access.unit() == MemoryCall.Unit.BYTE || has(Ability.TAGS);
+        }
+        for (Ability lacking : lacks) {
+            if (lacking.isNeededBy(call)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    boolean isExtended() {
+        return !lacks.containsAll(Ability.EXTENDED);
     }
 
     /** Whether a whole page costs one call, and not thousands. */
@@ -71,6 +125,9 @@ public record MemoryTraits(
 
     /** The pages of a contpte block, or of a small folio if there are no such blocks. */
     int block() {
+        if (isKernel) {
+            return KERNEL_BLOCK;
+        }
         return contPtes > 0 ? contPtes : 4;
     }
 

@@ -17,6 +17,7 @@ import static net.jqwik.api.Combinators.combine;
 
 import dev.pagetwin.checker.memory.Arguments.Pick;
 import dev.pagetwin.checker.memory.MemoryCall.Access;
+import dev.pagetwin.checker.memory.MemoryCall.Advise;
 import dev.pagetwin.checker.memory.MemoryCall.DontNeed;
 import dev.pagetwin.checker.memory.MemoryCall.Exit;
 import dev.pagetwin.checker.memory.MemoryCall.Fork;
@@ -39,15 +40,20 @@ import dev.pagetwin.checker.memory.MemoryCall.Swapon;
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
 import dev.pagetwin.checker.memory.MemoryCall.Write;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.ForkAdvice;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
+import dev.pagetwin.spec.memory.LinuxErrors.Oddity;
 import dev.pagetwin.spec.memory.Memory.Limits;
 import dev.pagetwin.spec.memory.MemorySpecification.Page;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Tuple;
 
@@ -57,6 +63,9 @@ import net.jqwik.api.Tuple;
  */
 final class SmallChains {
     private static final int ACTIONS = 40;
+
+    /** After so many actions, an {@code ExtendedMemory} gets one of its own. */
+    private static final int EXTENSION_PERIOD = 4;
 
     /** These chains do not try to fill a RAM of more pages. */
     private static final int SMALL_RAM = 256;
@@ -101,15 +110,21 @@ final class SmallChains {
                         places(),
                         firstChildren(),
                         offsets,
-                        fills(),
-                        actions().list().ofSize(ACTIONS))
-                .as((size, place, firstChild, hotOffsets, opening, actions) -> traits -> {
+                        fillsWith(Set.of()),
+                        actions().list().ofSize(ACTIONS),
+                        extensions().list().ofSize(ACTIONS / EXTENSION_PERIOD))
+                .as((size, place, firstChild, hotOffsets, opening, actions, extensions) -> traits -> {
                     int pages = Math.min(size.apply(traits), traits.limits().pages());
                     Range window = new Range(0, place.firstPage(traits, pages), pages);
                     Scene scene =
                             new Scene(new ChainDraft(traits), window, firstChild.apply(traits.limits()), hotOffsets);
                     opening.accept(scene);
-                    actions.forEach(action -> action.accept(scene));
+                    for (int i = 0; i < ACTIONS; i++) {
+                        if (i % EXTENSION_PERIOD == 0 && (traits.isExtended() || traits.isKernel())) {
+                            extensions.get(i / EXTENSION_PERIOD).accept(scene);
+                        }
+                        actions.get(i).accept(scene);
+                    }
                     readBack(scene);
                     return scene.draft.unmapAll();
                 });
@@ -144,8 +159,93 @@ final class SmallChains {
                 Tuple.of(2, spans().map(span -> scene -> scene.draft.add(span.apply(scene)))),
                 Tuple.of(1, writesAmongNeighbours()),
                 Tuple.of(1, rangesAmongNeighbours()),
-                Tuple.of(1, fills()),
+                Tuple.of(1, fillsWith(Set.of())),
                 Tuple.of(2, badCalls().map(call -> scene -> scene.draft.add(call.apply(scene)))));
+    }
+
+    // ---- the calls of ExtendedMemory, and a kernel's odd arguments
+
+    private static Arbitrary<Action> extensions() {
+        Arbitrary<Aim<MemoryCall>> anyCall = weighted(Tuple.of(2, systemCalls()), Tuple.of(1, extendedCalls()));
+        return weighted(
+                Tuple.of(5, combine(extendedCalls(), oneIn(3)).as(SmallChains::callAndLook)),
+                Tuple.of(1, fillsWith(Set.of(MapFlag.SHARED))),
+                Tuple.of(1, sharings()),
+                Tuple.of(3, combine(anyCall, picks()).as(SmallChains::callOddly)));
+    }
+
+    private static Arbitrary<Aim<MemoryCall>> extendedCalls() {
+        Arbitrary<Set<MapFlag>> flags =
+                of(List.of(Set.of(MapFlag.SHARED), Set.of(MapFlag.NOREPLACE), Set.of(MapFlag.values())));
+        return weighted(
+                Tuple.of(
+                        3,
+                        combine(anyRanges(), prots(), tagged(), flags)
+                                .as((range, prot, tagged, chosen) ->
+                                        scene -> new Mmap(range.apply(scene), prot, tagged, chosen))),
+                Tuple.of(
+                        4,
+                        combine(ranges(), of(ForkAdvice.class))
+                                .as((range, advice) -> scene -> new Advise(range.apply(scene), advice))),
+                Tuple.of(3, combine(ranges(), lengths(), oneIn(4), picks()).as(SmallChains::mayMove)));
+    }
+
+    /** Two processes map a shared page, each with or without tags. One writes, and the other looks. */
+    private static Arbitrary<Action> sharings() {
+        return combine(anyRanges(), between(0, 2), oneIn(3), oneIn(2), oneIn(2), tags())
+                .as((place, child, isTaggedAtOnce, childWrites, pagesOut, tag) -> scene -> {
+                    ChainDraft draft = scene.draft;
+                    Range inParent = place.apply(scene);
+                    Range inChild = inParent.in(scene.firstChild + child);
+                    if (!draft.add(new Mmap(inParent, Prot.RW, isTaggedAtOnce, Set.of(MapFlag.SHARED)))) {
+                        return;
+                    }
+                    draft.add(new Fork(inParent.pid(), inChild.pid()));
+                    Range writer = childWrites ? inChild : inParent;
+                    Range reader = childWrites ? inParent : inChild;
+                    Pointer written = new Pointer(writer.pid(), writer.page(), scene.offsets.getFirst());
+                    draft.add(new Mprotect(writer, Prot.RW, /* tagged= */ true));
+                    draft.add(new Stg(written.withTag(tag)));
+                    draft.store(written, 1 + tag);
+                    if (pagesOut) {
+                        draft.add(new PageOut(writer));
+                    }
+                    Pointer read = new Pointer(reader.pid(), reader.page(), written.offset());
+                    draft.look(read);
+                    draft.add(new Mprotect(reader, Prot.RW, /* tagged= */ true));
+                    draft.look(read);
+                });
+    }
+
+    /** Mostly grows. The place that stands for the kernel's pick lies behind the grown range, or else before it. */
+    private static Aim<MemoryCall> mayMove(Aim<Range> source, Aim<Integer> length, boolean mayShrink, Pick pick) {
+        return scene -> {
+            Range range = source.apply(scene);
+            int newPages = length.apply(scene) + (mayShrink ? 0 : range.pages());
+            long behind = range.end() + newPages + pick.below(3);
+            boolean fits = behind + newPages <= scene.draft.limits.pages();
+            return new Mremap(range, fits ? (int) behind : range.page() - newPages, newPages, /* mayMove= */ true);
+        };
+    }
+
+    private static Action callOddly(Aim<MemoryCall> aim, Pick pick) {
+        return scene -> {
+            MemoryCall call = aim.apply(scene);
+            List<Oddity> oddities = Stream.of(Oddity.values())
+                    .filter(oddity -> switch (oddity) {
+                        case NONE -> false;
+                        case FIRST_BYTE, LAST_BYTE, MISALIGNED -> true;
+                        // Linux 6.12 would unmap the target first.
+                        case EMPTY -> !(call instanceof Mremap mremap && mremap.isFixed());
+                        case MISALIGNED_TARGET -> call instanceof Mremap mremap && mremap.isFixed();
+                        case EMPTY_TARGET -> call instanceof Mremap;
+                    })
+                    .toList();
+            if (scene.draft.traits.isKernel()) {
+                MemoryCall odd = call.map(range -> range.with(pick.from(oddities)), pointer -> pointer);
+                callAndLook(_ -> odd, /* looksAnyway= */ true).accept(scene);
+            }
+        };
     }
 
     // ---- system calls
@@ -352,11 +452,11 @@ final class SmallChains {
     }
 
     /** Maps most of the window and writes to each page, which may bring memory pressure. */
-    private static Arbitrary<Action> fills() {
+    private static Arbitrary<Action> fillsWith(Set<MapFlag> flags) {
         return combine(picks(), picks(), tagged(), oneIn(2)).as((pid, pick, tagged, writesTags) -> scene -> {
             int skipped = pick.below(1 + scene.window.pages() / 2);
             Range range = new Range(scene.livePid(pid), scene.window.page() + skipped, scene.window.pages() - skipped);
-            scene.draft.add(new Mmap(range, Prot.RW, tagged));
+            scene.draft.add(new Mmap(range, Prot.RW, tagged, flags));
             for (int i = 0; i < range.pages(); i++) {
                 Pointer pointer = new Pointer(range.pid(), range.page() + i, scene.offsets.getFirst());
                 if (tagged && writesTags) {

@@ -35,7 +35,14 @@ class ChainsTest {
 
     private static MemoryTraits withoutRanges(Limits limits) {
         List<String> inherited = List.of("loadRange", "storeRange", "ldgRange", "stgRange");
-        return new MemoryTraits(limits, Set.of(), /* contPtes= */ 0, /* countsUse= */ false, inherited);
+        return new MemoryTraits(
+                limits,
+                Ability.EXTENDED,
+                /* contPtes= */ 0,
+                /* countsUse= */ false,
+                inherited,
+                /* isKernel= */ false,
+                List.of());
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.memory.Ability;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.time.Duration;
 import java.util.Arrays;
@@ -122,6 +123,14 @@ public final class Converters {
         @Override
         public Compare convert(String text) {
             return parseEnum(text, Compare.values());
+        }
+    }
+
+    public static final class Lacking implements ITypeConverter<Ability> {
+        /** @throws TypeConversionException if the text names nothing that a runner may lack */
+        @Override
+        public Ability convert(String text) {
+            return parseEnum(text, Ability.values());
         }
     }
 

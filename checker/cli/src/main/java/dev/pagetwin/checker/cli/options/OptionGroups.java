@@ -24,7 +24,9 @@ public record OptionGroups(List<Group> groups) {
 
     /** For the commands that test the model, as opposed to {@code pagetwin linux}. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(
-            new Group("What to test", "--design --classpath --watch --strict --features --preset --bug --spec-only"),
+            new Group(
+                    "What to test",
+                    "--design --classpath --watch --strict --features --preset --bug --spec-only --cc --without"),
             new Group(
                     "Search",
                     "--for --steps --seed --exhaustive --depth --symmetry --max-states --counterexamples --threads "

@@ -6,6 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.memory.runner.RunnerVerdicts;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest extends ArchitectureRules {
     @Override
     protected List<Class<?>> verdictTables() {
-        return List.of(ModelVerdicts.class);
+        return List.of(ModelVerdicts.class, RunnerVerdicts.class);
     }
 
     @Override

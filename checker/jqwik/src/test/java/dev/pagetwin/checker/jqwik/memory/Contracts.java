@@ -73,6 +73,7 @@ final class Contracts {
                 Files.writeString(temp.resolve("Pasted.java"), """
                 import dev.pagetwin.checker.jqwik.memory.MemoryContract;
                 import dev.pagetwin.spec.id.Prot;
+                import dev.pagetwin.spec.memory.ExtendedMemory;
                 import dev.pagetwin.spec.memory.Memory;
                 public class Pasted implements java.util.function.Consumer<Memory> {
                     Memory given;

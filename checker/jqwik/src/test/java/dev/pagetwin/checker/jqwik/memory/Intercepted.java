@@ -12,10 +12,14 @@ import java.util.function.Function;
 record Intercepted(MemorySpecification specification, Method method, Object[] arguments) {
     /** The specification with one change. As a proxy, it gets only single accesses. */
     static Memory wrap(Limits limits, Function<Intercepted, Object> wrapper) {
+        return wrap(Memory.class, limits, wrapper);
+    }
+
+    static Memory wrap(Class<? extends Memory> type, Limits limits, Function<Intercepted, Object> wrapper) {
         MemorySpecification specification = new MemorySpecification(limits);
         return (Memory) Proxy.newProxyInstance(
                 Memory.class.getClassLoader(),
-                new Class<?>[] {Memory.class},
+                new Class<?>[] {type},
                 (_, method, arguments) -> wrapper.apply(new Intercepted(specification, method, arguments)));
     }
 

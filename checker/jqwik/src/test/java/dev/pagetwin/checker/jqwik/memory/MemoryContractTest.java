@@ -179,8 +179,9 @@ class MemoryContractTest {
         assertThat(Contracts.run(boot, 1, 32, temp).printed().lines())
                 .last()
                 .asString()
-                .startsWith("  not tested: it lacks tags, swap, fork, mremap, inUse() for leaks,"
-                        + " contPtes() for contpte blocks; no chain reached memory pressure");
+                .startsWith(
+                        "  not tested: it lacks tags, swap, fork, mremap, inUse() for leaks,"
+                                + " contPtes() for contpte blocks, the calls of ExtendedMemory; no chain reached memory pressure");
     }
 
     /** Refuses each call that leads to more than that many mapped pages. */

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
+import dev.pagetwin.checker.memory.runner.RunnerVerdicts;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ class LinuxArchitectureTest extends ArchitectureRules {
 
     @Override
     protected List<Class<?>> verdictTables() {
-        return List.of(ModelVerdicts.class, LitmusVerdicts.class, VerdictTable.class);
+        return List.of(ModelVerdicts.class, RunnerVerdicts.class, LitmusVerdicts.class, VerdictTable.class);
     }
 
     @Override

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * Linked with --wrap=syscall, this stands between a program and Linux, as an emulator would. Each
+ * bit of BUGS adds a bug. It also aborts at a call that would be unsafe on a laptop.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* As in MemoryCommandTest.Bug. */
+enum bug {
+	HIDES_HOLE,
+	REFUSES_EMPTY,
+	WRONG_ERRNO,
+	ROUNDS_DOWN,
+	MOVE_LOSES_PAGE,
+	IGNORES_DONTFORK,
+	COPIES_SHARED,
+	CRASHES,
+	HANGS,
+	ONLY_IN_DRIVER,
+	NO_GROWTH_AT_32_GIB,
+	LACKS_COLD
+};
+#define has(bug) (BUGS >> (bug) & 1)
+
+long __real_syscall(long number, ...);
+
+static long fail(int error)
+{
+	errno = error;
+	return -1;
+}
+
+static long wrong_madvise(long start, long length, int advice)
+{
+	if (advice == MADV_PAGEOUT)
+		abort();
+	if (has(CRASHES) && advice == MADV_KEEPONFORK)
+		abort();
+	while (has(HANGS) && advice == MADV_DOFORK)
+		pause();
+	if (has(LACKS_COLD) && advice == MADV_COLD)
+		return fail(EINVAL);
+	if (has(IGNORES_DONTFORK) && advice == MADV_DONTFORK)
+		advice = MADV_NORMAL;
+
+	long result = __real_syscall(SYS_madvise, start, length, advice);
+	int hides = has(HIDES_HOLE) ||
+	            (has(ONLY_IN_DRIVER) && !strcmp(program_invocation_short_name, "driver"));
+
+	return hides && advice == MADV_DONTNEED && result && errno == ENOMEM ? 0 : result;
+}
+
+long __wrap_syscall(long number, long a, long b, long c, long d, long e, long f)
+{
+	long page = sysconf(_SC_PAGESIZE);
+
+	if (number == SYS_swapon || number == SYS_swapoff)
+		abort();
+	if (number != SYS_mremap && (a & ((1L << 30) - 1)) + b > (64L << 20) + page)
+		abort();
+	if (number == SYS_madvise)
+		return wrong_madvise(a, b, c);
+	if (has(REFUSES_EMPTY) && number == SYS_mprotect && !b)
+		return fail(EINVAL);
+	if (has(ROUNDS_DOWN) && number == SYS_munmap && b % page == 1 && !(a % page) && --b == 0)
+		return 0;
+	if (has(COPIES_SHARED) && number == SYS_mmap && d & MAP_SHARED)
+		d ^= MAP_SHARED | MAP_PRIVATE;
+	if (has(NO_GROWTH_AT_32_GIB) && number == SYS_mremap && c > b && a >> 30 == 32)
+		return fail(ENOMEM);
+
+	long result = __real_syscall(number, a, b, c, d, e, f);
+
+	if (has(WRONG_ERRNO) && result == -1 && errno == EEXIST)
+		return fail(EINVAL);
+	if (has(MOVE_LOSES_PAGE) && number == SYS_mremap && d & MREMAP_FIXED && result == e)
+		madvise((void *)e, page, MADV_DONTNEED);
+	return result;
+}

@@ -1,0 +1,102 @@
+package dev.pagetwin.checker.memory;
+
+import dev.pagetwin.checker.memory.MemoryCall.Access;
+import dev.pagetwin.checker.memory.MemoryMismatch.Evidence;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What a kernel has done wrong at the last of some calls, and which calls may be to blame.
+ *
+ * @param symptom a few words, which are the same however the harm is looked at
+ * @param suspects each call that may have led to it
+ * @param suspect the index of the call that is to blame if the calls are shrunk
+ * @param trigger that call's
+ */
+record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects, int suspect, Trigger trigger) {
+    static final String CRASH = "crash";
+    static final String HANG = "hang";
+
+    private static final Answer UNMAPPED = new Answer.Failure("SEGV_MAPERR");
+    private static final Answer PROTECTED = new Answer.Failure("SEGV_ACCERR");
+    private static final Answer TAG_CHECK = new Answer.Failure("SEGV_MTESERR");
+
+    static Diagnosis of(MemoryMismatch failure, MemoryTraits traits) {
+        List<MemoryCall> calls = failure.calls();
+        AllowedStates states = new AllowedStates(traits.limits());
+        Set<String> history = new HashSet<>();
+        List<Trigger> suspects = new ArrayList<>();
+        int lastSystemCall = -1;
+        for (int i = 0; i < calls.size() - 1; i++) {
+            if (!(calls.get(i) instanceof Access)) {
+                suspects.add(Trigger.of(calls.get(i), states.first(), history));
+                lastSystemCall = i;
+            }
+            Trigger.addToHistory(calls.get(i), states.first(), history);
+            states.follow(calls.get(i), failure.answers().get(i));
+        }
+        Trigger last = Trigger.of(calls.getLast(), states.first(), history);
+        // Every access needs one mmap, so that says nothing.
+        boolean blamesLast = !(calls.getLast() instanceof Access)
+                || suspects.isEmpty()
+                || suspects.size() == 1 && calls.get(lastSystemCall) instanceof MemoryCall.Mmap mmap && isPlain(mmap);
+        Trigger trigger = blamesLast ? last : suspects.getLast();
+        suspects.add(last);
+        String symptom = symptomOf(calls.getLast(), foundIn(failure), states.answersOfKernel(calls.getLast()));
+        return new Diagnosis(failure, symptom, suspects, blamesLast ? calls.size() - 1 : lastSystemCall, trigger);
+    }
+
+    private static boolean isPlain(MemoryCall.Mmap mmap) {
+        return mmap.flags().isEmpty()
+                && mmap.range().equals(new MemoryCall.Range(0, mmap.range().page(), 1));
+    }
+
+    static Answer foundIn(MemoryMismatch failure) {
+        return ((Evidence.WrongAnswer) failure.evidence()).found();
+    }
+
+    private static String symptomOf(MemoryCall call, Answer found, List<Answer> allowed) {
+        if (found instanceof Answer.Silence(boolean hasDied)) {
+            return hasDied ? CRASH : HANG;
+        }
+        boolean isStrange = found instanceof Answer.Failure(String name) && !name.startsWith("SEGV");
+        if (call instanceof Access access && !isStrange) {
+            return harmOf(access, found, allowed);
+        }
+        return switch (found) {
+            case Answer.Failure(String name) -> name;
+            case Answer.Moved _ -> "moves";
+            default -> allowed.contains(Answer.MOVED) ? "does not move" : "no error";
+        };
+    }
+
+    private static String harmOf(Access access, Answer found, List<Answer> allowed) {
+        if (found.equals(UNMAPPED)) {
+            return "page is not mapped";
+        }
+        if (allowed.equals(List.of(UNMAPPED))) {
+            return "page is mapped";
+        }
+        if (found.equals(PROTECTED)) {
+            return "access is refused";
+        }
+        if (List.of(UNMAPPED, PROTECTED).containsAll(allowed)) {
+            return found.equals(TAG_CHECK) ? "wrong si_code" : "access is not refused";
+        }
+        if (allowed.equals(List.of(TAG_CHECK))) {
+            return "no tag check";
+        }
+        return found.equals(TAG_CHECK) || access.unit() == MemoryCall.Unit.TAG ? "wrong tag" : "wrong byte";
+    }
+
+    boolean isSilence() {
+        return foundIn(failure) instanceof Answer.Silence;
+    }
+
+    /** Whether the last call is the one to blame, and so no later call could show the bug. */
+    boolean blamesLastCall() {
+        return suspect == failure.calls().size() - 1;
+    }
+}
