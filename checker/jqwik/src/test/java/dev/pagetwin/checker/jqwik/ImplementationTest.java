@@ -60,11 +60,11 @@ class ImplementationTest {
         chain.run();
     }
 
-    @Property(seed = "5")
+    @Property(seed = "1")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
             step mmap mm=A va=v0 len=2 prot=rw mte=yes
-            step large.fault mm=A va=v0 order=1 page=p0
-            mremap mm=A va=v1 len=1 size=1 to=v3 race=gup:A:v1:read2
+            step large.fault mm=A va=v0 order=1 page=p2
+            bulk.mremap mm=A va=v0 len=1 size=1 to=v8
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
