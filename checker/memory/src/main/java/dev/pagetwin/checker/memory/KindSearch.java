@@ -34,6 +34,9 @@ public final class KindSearch {
     /** A real kernel's frames and slots differ from run to run. */
     private static final int REPEATS = 3;
 
+    /** More calls are left by a failure that does not always repeat, and a look after each would take minutes. */
+    private static final int FEW_CALLS = 32;
+
     /** What the chains run on. */
     public interface Kernel {
         /** The calls that mean something to a kernel, such as those of a process that exists. */
@@ -178,7 +181,7 @@ public final class KindSearch {
     private Diagnosis simplest(Diagnosis failure, Purpose purpose) {
         Diagnosis shrunk = shrink(failure, purpose);
         List<MemoryCall> calls = shrunk.failure().calls();
-        for (int count = 1; count < calls.size(); count++) {
+        for (int count = 1; count < calls.size() && calls.size() <= FEW_CALLS; count++) {
             boolean isAmongAccesses =
                     calls.get(count - 1) instanceof MemoryCall.Access && calls.get(count) instanceof MemoryCall.Access;
             if ((count == calls.size() - 1 || !isAmongAccesses)
