@@ -342,6 +342,10 @@ final class Journey {
             makeWritable(range);
             look(range.pid());
             probeEdges(range);
+            // Without an si_code, no access tells a hole from a page that is left with no rights.
+            if (!draft.traits.isKernel()) {
+                ChainDraft.edgesOf(range).forEach(page -> draft.add(new PageOut(range.at(page, 1))));
+            }
         }
     }
 

@@ -151,7 +151,8 @@ class MemoryContractTest {
                                         + " a budget of single calls; override loadRange, storeRange, ldgRange, stgRange"
                                         + " for more"),
                         line -> assertThat(line)
-                                .isEqualTo("  not tested: whether pageOut swaps a page out, which no call can see"));
+                                .isEqualTo(
+                                        "  not tested: it lacks the calls of ExtendedMemory; whether pageOut swaps a page out, which no call can see"));
         assertThat(result.report()).isEmpty();
         assertThat(open).hasValue(0);
     }
