@@ -345,7 +345,17 @@ class CommandsTest {
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))
                 .containsExactly(
-                        "check", "explore", "replay", "shrink", "show", "review", "list", "spec", "completion", "help");
+                        "check",
+                        "explore",
+                        "memory",
+                        "replay",
+                        "shrink",
+                        "show",
+                        "review",
+                        "list",
+                        "spec",
+                        "completion",
+                        "help");
     }
 
     @Test
