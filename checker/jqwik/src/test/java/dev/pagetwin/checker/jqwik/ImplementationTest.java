@@ -60,11 +60,12 @@ class ImplementationTest {
         chain.run();
     }
 
-    @Property(seed = "1")
+    @Property(seed = "12")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
-            step mmap mm=A va=v0 len=2 prot=rw mte=yes
-            step large.fault mm=A va=v0 order=1 page=p2
-            bulk.mremap mm=A va=v0 len=1 size=1 to=v8
+            step mmap mm=A va=v0 len=33 prot=rw mte=yes
+            step large.fault mm=A va=v0 order=4 page=p0
+            step mremap mm=A va=v0 len=16 size=16 to=v17
+            mremap.move-pte mm=A
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
