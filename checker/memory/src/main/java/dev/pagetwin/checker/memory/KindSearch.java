@@ -55,14 +55,14 @@ public final class KindSearch {
     }
 
     private static final class Kind {
-        private final Finding finding;
+        private final FailureKind finding;
 
         /** The symptom of the finding, and those of the failures that have shrunk to it. */
         private final Set<String> symptoms = new HashSet<>();
 
         private int failures;
 
-        Kind(Finding finding) {
+        Kind(FailureKind finding) {
             this.finding = finding;
             symptoms.add(finding.diagnosis.symptom());
         }
@@ -77,7 +77,7 @@ public final class KindSearch {
     private final Kernel kernel;
     private final MemoryTraits traits;
     private final boolean isThorough;
-    private final Consumer<Finding> listener;
+    private final Consumer<FailureKind> listener;
     private final MemoryTally tally = new MemoryTally();
     private final List<Kind> kinds = new ArrayList<>();
     private int chains;
@@ -86,7 +86,7 @@ public final class KindSearch {
      * @param isThorough whether most chains keep the frequent kinds' calls, to find the rare kinds behind them
      * @param listener gets each new kind. A later one may include it, and take its place in {@link #findings}
      */
-    public KindSearch(Kernel kernel, MemoryTraits traits, boolean isThorough, Consumer<Finding> listener) {
+    public KindSearch(Kernel kernel, MemoryTraits traits, boolean isThorough, Consumer<FailureKind> listener) {
         this.isThorough = isThorough;
         this.kernel = kernel;
         this.traits = traits;
@@ -97,12 +97,12 @@ public final class KindSearch {
         return tally;
     }
 
-    public List<Finding> findings() {
+    public List<FailureKind> findings() {
         return kinds.stream().map(kind -> kind.finding).toList();
     }
 
     /** For a hang that was only a slow call. */
-    public void withdraw(Finding finding) {
+    public void withdraw(FailureKind finding) {
         kinds.removeIf(kind -> kind.finding == finding);
     }
 
@@ -149,7 +149,7 @@ public final class KindSearch {
             // The shorter calls have needed what earlier ones left behind.
             shrunk = simplest(again, Purpose.REPEAT);
         }
-        Finding finding = new Finding(shrunk == null ? failure : shrunk, traits, /* repeats= */ shrunk != null);
+        FailureKind finding = new FailureKind(shrunk == null ? failure : shrunk, traits, /* repeats= */ shrunk != null);
         Kind kind = kinds.stream()
                 .filter(known -> finding.isCaseOf(known.finding))
                 .findFirst()
@@ -170,7 +170,7 @@ public final class KindSearch {
         return null;
     }
 
-    private Kind add(Finding finding) {
+    private Kind add(FailureKind finding) {
         kinds.removeIf(known -> known.finding.isCaseOf(finding));
         kinds.add(new Kind(finding));
         listener.accept(finding);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.memory.runner;
 
-import dev.pagetwin.checker.memory.Finding;
-import dev.pagetwin.checker.memory.Finding.Step;
+import dev.pagetwin.checker.memory.FailureKind;
+import dev.pagetwin.checker.memory.FailureKind.Step;
 import dev.pagetwin.checker.memory.MemoryCall;
 import dev.pagetwin.checker.memory.MemoryCall.Access;
 import dev.pagetwin.checker.memory.MemoryCall.Advise;
@@ -38,7 +38,7 @@ final class CCalls {
     private CCalls() {}
 
     /** The call to blame, the call that shows the harm, and the expected and the found result. */
-    static String sentence(Finding finding, List<Step> steps) {
+    static String sentence(FailureKind finding, List<Step> steps) {
         Step last = steps.getLast();
         String after = finding.suspect() == steps.size() - 1
                 ? ""

@@ -43,7 +43,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         }
     }
 
-    private record Started(Runner runner, Machine machine) {}
+    private record Started(RunnerProcess runner, Machine machine) {}
 
     final Machine machine;
     final MemoryTraits traits;
@@ -52,7 +52,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     private final List<String> command;
     private final Path program;
     private final Stop stop;
-    private @Nullable Runner runner;
+    private @Nullable RunnerProcess runner;
     private boolean hasWorker;
 
     /** @throws SetupException if the runner does not start */
@@ -80,16 +80,16 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     }
 
     private static Started start(List<String> command, Path program, Stop stop) {
-        Runner runner = Runner.start(command, program, DriverProtocol.ANSWERS, stop);
+        RunnerProcess runner = RunnerProcess.start(command, program, DriverProtocol.ANSWERS, stop);
         try {
-            Matcher line = runner.next(Runner.START);
+            Matcher line = runner.next(RunnerProcess.START);
             while (line != null && !READY.matcher(String.valueOf(line.group(1))).matches()) {
-                line = runner.next(Runner.START);
+                line = runner.next(RunnerProcess.START);
             }
             if (line == null) {
                 String problem = runner.hasEnded()
                         ? "ended before the driver answered"
-                        : "gave no answer of the driver within " + Runner.START.toSeconds() + " s";
+                        : "gave no answer of the driver within " + RunnerProcess.START.toSeconds() + " s";
                 String said = runner.lastWords().isEmpty() ? "" : ", after '" + runner.lastWords() + "'";
                 throw new NoStart(
                         (command.isEmpty() ? "the driver does not run here" : command.getFirst() + " " + problem)
@@ -193,7 +193,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         int forks = traits.has(Ability.FORK) ? 0 : DriverProtocol.IN_THIS_PROCESS;
         String request = DriverProtocol.request(calls, machine.pageSize, mode | forks);
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            Runner running = runner == null ? start(command, program, stop).runner : runner;
+            RunnerProcess running = runner == null ? start(command, program, stop).runner : runner;
             runner = running;
             hasWorker = (mode & DriverProtocol.IN_A_WORKER) != 0;
             running.send(request);
@@ -207,7 +207,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     }
 
     /** Returns null if the text is damaged. */
-    private @Nullable List<Answer> read(Runner running, List<MemoryCall> calls, Duration limit) {
+    private @Nullable List<Answer> read(RunnerProcess running, List<MemoryCall> calls, Duration limit) {
         List<Answer> answers = new ArrayList<>(calls.size());
         while (true) {
             Matcher line = running.next(limit);
@@ -259,7 +259,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
 
     @Override
     public void close() {
-        if (runner instanceof Runner running) {
+        if (runner instanceof RunnerProcess running) {
             running.send(DriverProtocol.QUIT);
             running.awaitEnd();
         }

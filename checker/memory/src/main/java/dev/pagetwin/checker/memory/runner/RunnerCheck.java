@@ -16,8 +16,8 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.memory.Ability;
 import dev.pagetwin.checker.memory.Chain;
 import dev.pagetwin.checker.memory.Chains;
-import dev.pagetwin.checker.memory.Finding;
-import dev.pagetwin.checker.memory.Finding.Step;
+import dev.pagetwin.checker.memory.FailureKind;
+import dev.pagetwin.checker.memory.FailureKind.Step;
 import dev.pagetwin.checker.memory.KindSearch;
 import dev.pagetwin.checker.memory.MemoryTally;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class RunnerCheck {
     private static final int CHAINS_FOR_A_BASELINE = 5 * CHAINS;
 
     private final List<String> command;
-    private final Toolchain toolchain;
+    private final DriverCompiler driverCompiler;
     private final Driver driver;
     private final RunContext context;
 
@@ -58,16 +58,16 @@ public final class RunnerCheck {
             Executors.newFixedThreadPool(2, Thread.ofPlatform().daemon().factory());
 
     /** Whether the C file of a new kind fails under the runner. */
-    private final Map<Finding, CompletableFuture<Boolean>> running = new LinkedHashMap<>();
+    private final Map<FailureKind, CompletableFuture<Boolean>> running = new LinkedHashMap<>();
 
-    private final Map<Finding, Boolean> confirmed = new LinkedHashMap<>();
+    private final Map<FailureKind, Boolean> confirmed = new LinkedHashMap<>();
 
     private int chains;
     private String obstacle = "";
 
-    private RunnerCheck(List<String> command, Toolchain toolchain, Driver driver, RunContext context) {
+    private RunnerCheck(List<String> command, DriverCompiler driverCompiler, Driver driver, RunContext context) {
         this.command = command;
-        this.toolchain = toolchain;
+        this.driverCompiler = driverCompiler;
         this.driver = driver;
         this.context = context;
     }
@@ -85,10 +85,10 @@ public final class RunnerCheck {
         try {
             Directories.withTemporary(Path.of(scratch).toAbsolutePath(), directory -> {
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> deleteAtExit(directory)));
-                Toolchain toolchain = new Toolchain(compiler, directory);
+                DriverCompiler driverCompiler = new DriverCompiler(compiler, directory);
                 context.progress().at("starting the runner", 0, 0);
-                try (Driver driver = start(toolchain, command, without, context)) {
-                    result.set(new RunnerCheck(command, toolchain, driver, context).search());
+                try (Driver driver = start(driverCompiler, command, without, context)) {
+                    result.set(new RunnerCheck(command, driverCompiler, driver, context).search());
                 }
             });
         } catch (SetupException | CancellationException e) {
@@ -108,12 +108,13 @@ public final class RunnerCheck {
         }
     }
 
-    private static Driver start(Toolchain toolchain, List<String> command, Set<Ability> without, RunContext context) {
+    private static Driver start(
+            DriverCompiler driverCompiler, List<String> command, Set<Ability> without, RunContext context) {
         try {
-            return new Driver(command, toolchain.compileDriver(), without, context.stop());
+            return new Driver(command, driverCompiler.compileDriver(), without, context.stop());
         } catch (Driver.NoStart e) {
             throw new SetupException(
-                    e.getMessage() + "; the driver is a static program for " + toolchain.target()
+                    e.getMessage() + "; the driver is a static program for " + driverCompiler.target()
                             + ", which --cc changes",
                     e);
         }
@@ -167,20 +168,21 @@ public final class RunnerCheck {
                 : (double) chains / (context.baseline().isBeingRecorded() ? CHAINS_FOR_A_BASELINE : CHAINS);
     }
 
-    private boolean isKnown(Finding finding) {
+    private boolean isKnown(FailureKind finding) {
         return !context.baseline().isBeingRecorded() && finding.isListedBy(context.baseline()::accepts);
     }
 
-    private void confirm(Finding finding) {
+    private void confirm(FailureKind finding) {
         if (!isKnown(finding)) {
-            String source = CFile.of(finding.signature(), finding.steps(), driver.machine.base());
+            String source = FailureProgram.of(finding.signature(), finding.steps(), driver.machine.base());
             String name = "failure-" + (running.size() + confirmed.size());
             running.put(finding, CompletableFuture.supplyAsync(() -> fails(name, source, finding), background));
         }
     }
 
-    private boolean fails(String name, String source, Finding finding) {
-        try (Runner runner = Runner.start(command, toolchain.compile(name, source), CFile.VERDICT, context.stop())) {
+    private boolean fails(String name, String source, FailureKind finding) {
+        try (RunnerProcess runner = RunnerProcess.start(
+                command, driverCompiler.compile(name, source), FailureProgram.VERDICT, context.stop())) {
             Matcher verdict = runner.next(driver.patience.full());
             if (verdict == null) {
                 return finding.isSilence();
@@ -191,8 +193,8 @@ public final class RunnerCheck {
     }
 
     private void collect(KindSearch search, boolean waits) {
-        for (Map.Entry<Finding, CompletableFuture<Boolean>> entry : List.copyOf(running.entrySet())) {
-            Finding finding = entry.getKey();
+        for (Map.Entry<FailureKind, CompletableFuture<Boolean>> entry : List.copyOf(running.entrySet())) {
+            FailureKind finding = entry.getKey();
             if (waits || entry.getValue().isDone()) {
                 boolean hasFailed = resultOf(entry.getValue());
                 running.remove(finding);
@@ -214,7 +216,7 @@ public final class RunnerCheck {
         }
     }
 
-    private RunResult resultOf(List<Finding> findings, MemoryTally tally) {
+    private RunResult resultOf(List<FailureKind> findings, MemoryTally tally) {
         List<TestResult> tests = new ArrayList<>();
         findings.forEach(finding -> tests.add(report(finding)));
         long known = findings.stream()
@@ -247,7 +249,7 @@ public final class RunnerCheck {
         return Phrases.count(count, "kind") + " of failure";
     }
 
-    private TestResult report(Finding finding) {
+    private TestResult report(FailureKind finding) {
         List<Step> steps = finding.steps();
         String detail = CCalls.listing(steps);
         if (!finding.repeats()) {
@@ -264,7 +266,7 @@ public final class RunnerCheck {
         if (isKnown(finding)) {
             return test;
         }
-        String text = CFile.of(finding.signature(), steps, driver.machine.base());
+        String text = FailureProgram.of(finding.signature(), steps, driver.machine.base());
         Path file = Output.freeName(context.out().resolve(fileNameOf(finding.signature())), text);
         return context.tryWrite(() -> Output.writeOwn(file, text)) ? test.withCounterexample(file) : test;
     }

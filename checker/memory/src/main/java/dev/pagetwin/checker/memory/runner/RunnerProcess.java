@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The user's command while it runs one program. No call waits for it without a limit, and it leaves no process. */
-final class Runner implements AutoCloseable {
+final class RunnerProcess implements AutoCloseable {
     /** A boot under an emulator, on a busy machine. */
     static final Duration START = Duration.ofMinutes(1);
 
@@ -54,7 +54,7 @@ final class Runner implements AutoCloseable {
     private volatile String lastError = "";
     private boolean hasEnded;
 
-    private Runner(Process process, Stop stop) {
+    private RunnerProcess(Process process, Stop stop) {
         this.process = process;
         this.stop = stop;
         killer = new Thread(() -> kill(process));
@@ -64,7 +64,7 @@ final class Runner implements AutoCloseable {
      * @param wanted what to look for in its standard output. A console echoes, and adds lines of its own
      * @throws SetupException if there is no such command
      */
-    static Runner start(List<String> command, Path program, Pattern wanted, Stop stop) {
+    static RunnerProcess start(List<String> command, Path program, Pattern wanted, Stop stop) {
         if (!command.isEmpty() && !exists(command.getFirst())) {
             throw new SetupException("the runner does not start: found no executable " + command.getFirst());
         }
@@ -72,7 +72,7 @@ final class Runner implements AutoCloseable {
         words.addAll(command);
         words.add(program.toString());
         try {
-            Runner runner = new Runner(new ProcessBuilder(words).start(), stop);
+            RunnerProcess runner = new RunnerProcess(new ProcessBuilder(words).start(), stop);
             runner.listen(wanted);
             return runner;
         } catch (IOException e) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.memory.runner;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.memory.Finding.Step;
+import dev.pagetwin.checker.memory.FailureKind.Step;
 import dev.pagetwin.checker.memory.MemoryCall;
 import dev.pagetwin.checker.memory.MemoryCall.Access;
 import dev.pagetwin.checker.memory.MemoryCall.Exit;
@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** A failure as a C program that needs nothing of ours. It makes its calls with the driver's functions. */
-final class CFile {
+final class FailureProgram {
     /** The program's last line of output. */
     static final Pattern VERDICT = Pattern.compile("\\b(PASS$|FAIL: try_|SKIP: this needs)");
 
@@ -28,7 +28,7 @@ final class CFile {
 
     private static final List<Paragraph> HELPERS = Stream.of("calls.h", "verdict.h")
             .flatMap(header -> PARAGRAPH_END
-                    .splitAsStream(Resource.text(CFile.class, header).strip())
+                    .splitAsStream(Resource.text(FailureProgram.class, header).strip())
                     .skip(1))
             .map(text -> new Paragraph(
                     text,
@@ -43,12 +43,12 @@ final class CFile {
     private final boolean hasChild;
     private int turn;
 
-    private CFile(boolean hasChild) {
+    private FailureProgram(boolean hasChild) {
         this.hasChild = hasChild;
     }
 
     static String of(String title, List<Step> steps, long base) {
-        CFile file = new CFile(steps.stream().anyMatch(step -> step.call() instanceof Fork));
+        FailureProgram file = new FailureProgram(steps.stream().anyMatch(step -> step.call() instanceof Fork));
         for (int i = 0; i < steps.size(); i++) {
             file.add(steps.get(i), /* isLast= */ i == steps.size() - 1);
         }

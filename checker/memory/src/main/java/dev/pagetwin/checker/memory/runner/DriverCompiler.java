@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** @param compiler its command, with any options */
-record Toolchain(List<String> compiler, Path directory) {
+record DriverCompiler(List<String> compiler, Path directory) {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     /** @throws SetupException if there is no such compiler, or it fails */
     Path compileDriver() {
-        if (!Runner.exists(compiler.getFirst())) {
+        if (!RunnerProcess.exists(compiler.getFirst())) {
             throw new SetupException(
                     "found no C compiler " + compiler.getFirst() + "; install it, or name another with --cc");
         }
-        write("calls.h", Resource.text(Toolchain.class, "calls.h"));
-        return compile("driver", Resource.text(Toolchain.class, "driver.c"));
+        write("calls.h", Resource.text(DriverCompiler.class, "calls.h"));
+        return compile("driver", Resource.text(DriverCompiler.class, "driver.c"));
     }
 
     /** @throws SetupException if the compiler fails */

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** One kind of failure of a kernel, with its shortest calls. */
-public final class Finding {
+public final class FailureKind {
     /** More conditions than this are left only by calls that did not shrink. */
     private static final int MOST_CONDITIONS = 12;
 
@@ -19,7 +19,7 @@ public final class Finding {
     private final MemoryTraits traits;
     private final boolean repeats;
 
-    Finding(Diagnosis diagnosis, MemoryTraits traits, boolean repeats) {
+    FailureKind(Diagnosis diagnosis, MemoryTraits traits, boolean repeats) {
         this.diagnosis = diagnosis;
         this.traits = traits;
         this.repeats = repeats;
@@ -39,7 +39,7 @@ public final class Finding {
     }
 
     /** Whether the other kind has the same symptom with some of these conditions, or all. */
-    boolean isCaseOf(Finding other) {
+    boolean isCaseOf(FailureKind other) {
         return signatures(diagnosis.symptom()).contains(other.signature());
     }
 
