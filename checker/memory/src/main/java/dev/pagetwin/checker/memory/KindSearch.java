@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -36,6 +37,11 @@ public final class KindSearch {
 
     /** More calls are left by a failure that does not always repeat, and a look after each would take minutes. */
     private static final int FEW_CALLS = 32;
+
+    /** Shrinking makes so many calls, and so many times the failure's. Only one that seldom repeats needs more. */
+    private static final long SHRINK_CALLS = 20_000;
+
+    private static final long SHRINK_CHAINS = 30;
 
     /** What the chains run on. */
     public interface Kernel {
@@ -223,10 +229,16 @@ public final class KindSearch {
     private Diagnosis shrink(Diagnosis failure, Purpose purpose) {
         Map<List<MemoryCall>, Optional<Diagnosis>> tried = new HashMap<>();
         AtomicReference<Diagnosis> current = new AtomicReference<>(failure);
+        AtomicLong budget = new AtomicLong(
+                SHRINK_CALLS + SHRINK_CHAINS * failure.failure().calls().size());
         CallShrinker.Replay replay = chain -> {
-            Diagnosis next = tried.computeIfAbsent(
-                            kernel.possible(chain.callsFor(traits)),
-                            calls -> Optional.ofNullable(rerun(calls, purpose)))
+            if (budget.get() < 0) {
+                return null;
+            }
+            Diagnosis next = tried.computeIfAbsent(kernel.possible(chain.callsFor(traits)), calls -> {
+                        budget.addAndGet(-calls.size());
+                        return Optional.ofNullable(rerun(calls, purpose));
+                    })
                     .orElse(null);
             return next != null && next.symptom().equals(failure.symptom()) && addsNoCondition(next, current.get())
                     ? next.failure()
