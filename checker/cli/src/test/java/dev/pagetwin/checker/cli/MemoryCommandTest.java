@@ -257,7 +257,7 @@ class MemoryCommandTest {
         assertThat(run.err().lines()).singleElement().asString().contains(message);
     }
 
-    /** A later QEMU may keep the tags, but no version has failed without mremap and madvise. */
+    /** Leaves out each call in which QEMU differs from Linux. */
     @Test
     @Needs({"qemu-aarch64", "aarch64-linux-gnu-gcc"})
     void tagsAreDetectedAndTested() {

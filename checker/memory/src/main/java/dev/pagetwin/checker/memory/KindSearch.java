@@ -52,7 +52,7 @@ public final class KindSearch {
         List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose);
     }
 
-    /** Why calls are made. Only the search waits long for an answer. */
+    /** Why calls are made. The search waits longest for an answer. */
     public enum Purpose {
         SEARCH,
         REPEAT,
