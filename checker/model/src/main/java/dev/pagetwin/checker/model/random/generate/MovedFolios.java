@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** Takes all of {@link Opening#movedFolios} on one machine. */
 record MovedFolios(Preset preset, List<Opening> openings) implements ExhaustiveRun {
-    private static final int STEPS_PER_PAGE = 4;
+    private static final int STEPS_OF_CLEANUP = 2;
 
     /** Above this size of block, a step costs so much that only the largest folio is moved. */
     private static final int SMALL_BLOCK = 16;
@@ -35,7 +35,9 @@ record MovedFolios(Preset preset, List<Opening> openings) implements ExhaustiveR
 
     @Override
     public int expectedSteps() {
-        return openings.size() * STEPS_PER_PAGE << preset.bounds().order();
+        return openings.stream()
+                .mapToInt(opening -> opening.ops().size() + STEPS_OF_CLEANUP)
+                .sum();
     }
 
     @Override
