@@ -19,6 +19,14 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
     static final String CRASH = "crash";
     static final String HANG = "hang";
 
+    private static final String NOT_MAPPED = "page is not mapped";
+    private static final String MAPPED = "page is mapped";
+    private static final String REFUSED = "access is refused";
+    private static final String NOT_REFUSED = "access is not refused";
+
+    /** Which of these a wrong mapping shows depends on the pages around it, and on the access that meets it first. */
+    static final List<String> WRONG_MAPPING = List.of(NOT_MAPPED, MAPPED, REFUSED, NOT_REFUSED);
+
     private static final Answer UNMAPPED = new Answer.Failure("SEGV_MAPERR");
     private static final Answer PROTECTED = new Answer.Failure("SEGV_ACCERR");
     private static final Answer TAG_CHECK = new Answer.Failure("SEGV_MTESERR");
@@ -74,16 +82,16 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
 
     private static String harmOf(Access access, Answer found, List<Answer> allowed) {
         if (found.equals(UNMAPPED)) {
-            return "page is not mapped";
+            return NOT_MAPPED;
         }
         if (allowed.equals(List.of(UNMAPPED))) {
-            return "page is mapped";
+            return MAPPED;
         }
         if (found.equals(PROTECTED)) {
-            return "access is refused";
+            return REFUSED;
         }
         if (List.of(UNMAPPED, PROTECTED).containsAll(allowed)) {
-            return found.equals(TAG_CHECK) ? "wrong si_code" : "access is not refused";
+            return found.equals(TAG_CHECK) ? "wrong si_code" : NOT_REFUSED;
         }
         if (allowed.equals(List.of(TAG_CHECK))) {
             return "no tag check";

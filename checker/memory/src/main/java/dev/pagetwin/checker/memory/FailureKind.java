@@ -27,35 +27,43 @@ public final class FailureKind {
 
     /** Names the kind with any seed, such as {@code mremap: wrong tag (a tagged page)}. */
     public String signature() {
-        return signatures(diagnosis.symptom()).getLast();
+        return signatures(diagnosis.symptom(), diagnosis.trigger()).getLast();
     }
 
     /** The calls of a crash or a hang are left out of nearly all chains, so such a line stands for all their harm. */
     public boolean isListedBy(Predicate<String> baseline) {
-        return Stream.of(diagnosis.symptom(), Diagnosis.CRASH, Diagnosis.HANG)
-                .limit(repeats ? 3 : 1)
-                .flatMap(symptom -> signatures(symptom).stream())
-                .anyMatch(baseline);
+        if (!repeats) {
+            return baseline.test(signature());
+        }
+        Trigger trigger = diagnosis.trigger();
+        Stream<String> lines = Stream.of(diagnosis.symptom(), Diagnosis.CRASH, Diagnosis.HANG)
+                .flatMap(symptom -> signatures(symptom, trigger).stream());
+        if (Diagnosis.WRONG_MAPPING.contains(diagnosis.symptom())) {
+            Trigger wider = trigger.withAnyProtectionAtAHole();
+            lines = Stream.concat(
+                    lines, Diagnosis.WRONG_MAPPING.stream().flatMap(symptom -> signatures(symptom, wider).stream()));
+        }
+        return lines.anyMatch(baseline);
     }
 
     /** Whether the other kind has the same symptom with some of these conditions, or all. */
     boolean isCaseOf(FailureKind other) {
-        return signatures(diagnosis.symptom()).contains(other.signature());
+        return signatures(diagnosis.symptom(), diagnosis.trigger()).contains(other.signature());
     }
 
     /** One for each subset of the conditions. The last has all. */
-    private List<String> signatures(String symptom) {
+    private List<String> signatures(String symptom, Trigger trigger) {
         if (!repeats) {
             return List.of(symptom + ": only once");
         }
-        List<String> conditions = List.copyOf(diagnosis.trigger().conditions());
+        List<String> conditions = List.copyOf(trigger.conditions());
         int fullSet = (1 << conditions.size()) - 1;
         return IntStream.rangeClosed(conditions.size() > MOST_CONDITIONS ? fullSet : 0, fullSet)
                 .mapToObj(subset -> IntStream.range(0, conditions.size())
                         .filter(i -> (subset >> i & 1) != 0)
                         .mapToObj(conditions::get)
                         .toList())
-                .map(chosen -> diagnosis.trigger().call() + ": " + symptom
+                .map(chosen -> trigger.call() + ": " + symptom
                         + (chosen.isEmpty() ? "" : " (" + String.join(", ", chosen) + ")"))
                 .toList();
     }

@@ -27,6 +27,7 @@ public record Trigger(String call, SortedSet<String> conditions) {
     /** The pages of a folio of 64K. */
     private static final int FEW_PAGES = 16;
 
+    private static final String HOLE = "a hole";
     private static final String DONTFORK = "a DONTFORK page";
     private static final String WIPEONFORK = "a WIPEONFORK page";
 
@@ -85,6 +86,16 @@ public record Trigger(String call, SortedSet<String> conditions) {
         return call.equals(other.call) && other.conditions.containsAll(conditions);
     }
 
+    /** If a call goes wrong at a hole, the protections only decide how that shows. */
+    Trigger withAnyProtectionAtAHole() {
+        Trigger wider = new Trigger(call, new TreeSet<>(conditions));
+        if (conditions.contains(HOLE)) {
+            wider.addProt(Prot.NONE, /* tagged= */ false);
+            wider.addProtOfPage(Prot.NONE);
+        }
+        return wider;
+    }
+
     boolean hasAdvice() {
         return conditions.contains(DONTFORK) || conditions.contains(WIPEONFORK);
     }
@@ -140,10 +151,15 @@ public record Trigger(String call, SortedSet<String> conditions) {
         add("PROT_MTE", tagged);
     }
 
+    private void addProtOfPage(Prot prot) {
+        add("unreadable", !prot.readable());
+        add("unwritable", !prot.writable());
+    }
+
     private void addRange(Range range, MemorySpecification before, boolean expectsPages) {
         Collection<Page> pages = pagesOf(range, before);
         int mapped = pages.size();
-        add("a hole", expectsPages && mapped < range.pages());
+        add(HOLE, expectsPages && mapped < range.pages());
         add("a mapped page", mapped > 0 && (!expectsPages || mapped < range.pages()));
         add("many pages", range.pages() > FEW_PAGES);
         add("several VMAs", addPages(pages) > 1);
@@ -157,8 +173,7 @@ public record Trigger(String call, SortedSet<String> conditions) {
                 vmas++;
                 add("a shared page", page.isShared());
                 add("a tagged page", page.tagged());
-                add("unreadable", !page.prot().readable());
-                add("unwritable", !page.prot().writable());
+                addProtOfPage(page.prot());
                 add(DONTFORK, page.flags().dontFork());
                 add(WIPEONFORK, page.flags().wipeOnFork());
             }
