@@ -33,6 +33,10 @@
       <artifactId>pagetwin-common</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-memory</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>

@@ -18,6 +18,7 @@ import org.apiguardian.api.API;
  * @param cont {@code CONT_PTES}, the number of PTEs in a contpte block. A power of two; 1 disables contpte
  * @param regions for dynamic tag storage, the ranges of frames whose tag memory the kernel may lend out for data. Empty
  *     if every frame has dedicated memory for its tags
+ * @param thresholds real, except in tests of the implementation itself
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public record Geometry(
@@ -30,7 +31,8 @@ public record Geometry(
         int order,
         int devices,
         int cont,
-        List<TagRegion> regions) {
+        List<TagRegion> regions,
+        Thresholds thresholds) {
     /** The maximum number of swap devices that a swap entry can encode. */
     public static final int MAX_DEVICES = 29;
 
@@ -63,6 +65,21 @@ public record Geometry(
         regions = List.copyOf(regions);
     }
 
+    /** A geometry with real thresholds. */
+    public Geometry(
+            int mms,
+            int vas,
+            int frames,
+            int slots,
+            int granules,
+            int offsets,
+            int order,
+            int devices,
+            int cont,
+            List<TagRegion> regions) {
+        this(mms, vas, frames, slots, granules, offsets, order, devices, cont, regions, Thresholds.REAL);
+    }
+
     /** A geometry with dedicated tag storage for every frame. */
     public Geometry(
             int mms, int vas, int frames, int slots, int granules, int offsets, int order, int devices, int cont) {
@@ -93,6 +110,11 @@ public record Geometry(
         if (count < 1) {
             throw new IllegalArgumentException(name + "=" + count + " is not at least 1");
         }
+    }
+
+    /** The same machine with other thresholds. */
+    public Geometry with(Thresholds others) {
+        return new Geometry(mms, vas, frames, slots, granules, offsets, order, devices, cont, regions, others);
     }
 
     /** The number of slots per swap device. */

@@ -8,7 +8,6 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  * larger one has the sparse form, a hash map of the non-default values.
  */
 public final class SparseIntArray {
-    public static final int MAX_DENSE_LENGTH = 1 << 16;
 
     /** The value of {@link #nonDefaults} when the count is out of date. */
     private static final int UNKNOWN = -1;
@@ -25,8 +24,11 @@ public final class SparseIntArray {
     /** The number of non-default values. After {@link #copy} in the dense form, it is {@code UNKNOWN}. */
     private int nonDefaults;
 
-    public SparseIntArray(int length, int defaultValue) {
-        this(length, defaultValue, length > MAX_DENSE_LENGTH);
+    public SparseIntArray(int length, int defaultValue, Thresholds thresholds) {
+        this(
+                length,
+                defaultValue,
+                thresholds.reach(Threshold.DENSE_ARRAY, length > thresholds.of(Threshold.DENSE_ARRAY)));
     }
 
     SparseIntArray(int length, int defaultValue, boolean sparse) {

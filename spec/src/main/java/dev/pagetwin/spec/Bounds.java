@@ -30,6 +30,8 @@ import org.apiguardian.api.API;
  *     the first device has slots 0 and 1
  * @param cont {@code CONT_PTES}: how many PTEs form a contpte block. A power of two, or 0 to disable contpte
  * @param regions the regions of dynamic tag storage; empty if every page has fixed tag storage
+ * @param thresholds 0 if the implementation's structures change their form at the real sizes, and 1 or 2 for two sets
+ *     of tiny ones. No result and no state depends on it
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Bounds(
@@ -45,7 +47,8 @@ public record Bounds(
         int order,
         int devices,
         int cont,
-        List<Region> regions) {
+        List<Region> regions,
+        int thresholds) {
     /** The maximum folio order: {@code PMD_ORDER} with 4K pages. */
     public static final int MAX_ORDER = 9;
 
@@ -54,6 +57,8 @@ public record Bounds(
 
     /** The swap type has five bits, and Linux reserves some values for other entries ({@code MAX_SWAPFILES}). */
     public static final int MAX_DEVICES = 29;
+
+    public static final int MAX_THRESHOLDS = 2;
 
     /** Tags have four bits, and data values are written as one hexadecimal digit too. */
     private static final int MAX_VALUES = 16;
@@ -89,8 +94,43 @@ public record Bounds(
         if (cont < 0 || cont > MAX_CONT || Integer.bitCount(cont) > 1) {
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two up to 1024, or 0");
         }
+        if (thresholds != 0) {
+            requireInRange("thresholds", thresholds, MAX_THRESHOLDS);
+        }
         regions = List.copyOf(regions);
         Region.requireApart(regions, pages);
+    }
+
+    /** Bounds with real thresholds. */
+    public Bounds(
+            int mms,
+            int vas,
+            int pages,
+            int slots,
+            int granules,
+            int tags,
+            int data,
+            Profile profile,
+            int offsets,
+            int order,
+            int devices,
+            int cont,
+            List<Region> regions) {
+        this(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                devices,
+                cont,
+                regions,
+                /* thresholds= */ 0);
     }
 
     /** Bounds with one swap device, and without a shared file, large folios, contpte or dynamic tag storage. */
@@ -167,44 +207,158 @@ public record Bounds(
     }
 
     public Bounds withProfile(Profile value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, value, offsets, order, devices, cont, regions);
+        return new Bounds(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                value,
+                offsets,
+                order,
+                devices,
+                cont,
+                regions,
+                thresholds);
     }
 
     /** These bounds with other numbers of address spaces, virtual pages and swap slots. */
     public Bounds withSizes(int newMms, int newVas, int newSlots) {
         return new Bounds(
-                newMms, newVas, pages, newSlots, granules, tags, data, profile, offsets, order, devices, cont, regions);
+                newMms,
+                newVas,
+                pages,
+                newSlots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                devices,
+                cont,
+                regions,
+                thresholds);
     }
 
     public Bounds withPages(int value) {
         return new Bounds(
-                mms, vas, value, slots, granules, tags, data, profile, offsets, order, devices, cont, regions);
+                mms,
+                vas,
+                value,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                devices,
+                cont,
+                regions,
+                thresholds);
     }
 
     public Bounds withGranules(int value) {
-        return new Bounds(mms, vas, pages, slots, value, tags, data, profile, offsets, order, devices, cont, regions);
+        return new Bounds(
+                mms, vas, pages, slots, value, tags, data, profile, offsets, order, devices, cont, regions, thresholds);
     }
 
     public Bounds withOffsets(int value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, value, order, devices, cont, regions);
+        return new Bounds(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                value,
+                order,
+                devices,
+                cont,
+                regions,
+                thresholds);
     }
 
     public Bounds withOrder(int value) {
         return new Bounds(
-                mms, vas, pages, slots, granules, tags, data, profile, offsets, value, devices, cont, regions);
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                value,
+                devices,
+                cont,
+                regions,
+                thresholds);
     }
 
     public Bounds withDevices(int value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, value, cont, regions);
+        return new Bounds(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                value,
+                cont,
+                regions,
+                thresholds);
     }
 
     public Bounds withCont(int value) {
         return new Bounds(
-                mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, value, regions);
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                devices,
+                value,
+                regions,
+                thresholds);
     }
 
     public Bounds withRegions(List<Region> value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, value);
+        return new Bounds(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                offsets,
+                order,
+                devices,
+                cont,
+                value,
+                thresholds);
+    }
+
+    public Bounds withThresholds(int value) {
+        return new Bounds(
+                mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, regions, value);
     }
 
     /** The number of PTEs in a contpte block. If contpte is disabled, the number of pages in the largest folio. */

@@ -39,14 +39,12 @@ public interface ArchHooks extends DesignHooks {
      *
      * @return false if saving the tags failed; the page then stays in the swap cache, dirty
      */
-    @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
     boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot);
 
     /**
      * {@code arch_prepare_to_swap} for a folio of any size, with consecutive slots. If one page fails, frees the tags
      * saved so far and returns false.
      */
-    @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
     default boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         for (int i = 0; i < pages; i++) {
             if (!prepareToSwap(Ids.pfn(head + i), Ids.slot(slot + i))) {
@@ -90,7 +88,6 @@ public interface ArchHooks extends DesignHooks {
     void swapRestore(@SlotNo int slot, @PfnNo int pfn);
 
     /** {@code arch_swap_restore} for a folio of any size: restores each page from its own slot. */
-    @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         for (int i = 0; i < pages; i++) {
             swapRestore(Ids.slot(slot + i), Ids.pfn(head + i));
@@ -116,7 +113,6 @@ public interface ArchHooks extends DesignHooks {
      * @param oldPte the PTE that maps the page
      * @return false if saving the tags failed; the old PTE then stays
      */
-    @Guarantee.By(Guarantee.UNMAP_IDLE)
     default boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
         return true;
     }
@@ -137,7 +133,6 @@ public interface ArchHooks extends DesignHooks {
      *
      * @param newPte the PTE that is about to be installed
      */
-    @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void restoreOne(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {}
 
     /**
@@ -156,7 +151,6 @@ public interface ArchHooks extends DesignHooks {
      * {@code arch_do_swap_page}, from {@code do_swap_page} only, after the PTE was installed. Under the folio lock and
      * the page table lock: must not sleep.
      */
-    @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void doSwapPage(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {}
 
     /**
@@ -164,11 +158,9 @@ public interface ArchHooks extends DesignHooks {
      * fetched into memory. A design may rely on this hook being called for a slot before {@link #swapRestore} has to
      * restore the slot's saved tags to an untagged page. Under the folio lock; may sleep.
      */
-    @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapSlotRead(@SlotNo int slot) {}
 
     /** Not in Linux. Called after a page is read into the swap cache, so that tags can be restored eagerly. */
-    @Guarantee.By(Guarantee.READ_ONLY_RESTORES)
     default void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {}
 
     /**
@@ -176,7 +168,6 @@ public interface ArchHooks extends DesignHooks {
      * folio's saved tags can save them again here. The arguments are the folio's first page and first slot. Under the
      * folio lock.
      */
-    @Guarantee.By(Guarantee.UNMAP_IDLE)
     default void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {}
 
     // ---- shared memory
@@ -243,7 +234,6 @@ public interface ArchHooks extends DesignHooks {
      * @param zeroTags whether its tags are to be zeroed too ({@code __GFP_ZEROTAGS}): only for a zeroed page of a
      *     tagged VMA, and only if the page has tag storage
      */
-    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     default void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {}
 
     /** {@code free_pages_prepare}: the frame is about to be freed. No lock is held and no references remain. */

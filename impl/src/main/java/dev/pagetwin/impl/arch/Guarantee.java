@@ -27,22 +27,12 @@ public enum Guarantee {
     COPY_IDLE,
     /** The hook for moving a PTE is a no-op. */
     MOVE_IDLE,
-    /** The hooks for unmapping a page to swap and dropping it from the swap cache are no-ops. */
-    UNMAP_IDLE,
     /** The hook for installing a PTE is a no-op. */
     SET_IDLE,
     /** Installing a PTE only initialises the tags of an untagged page, and only if the PTE allows tag access. */
     SET_INITS_TAGS,
-    /** Allocating a page only zeroes its tags, and only if requested. */
-    PREPARE_INITS_TAGS,
     /** Freeing a page only clears its tag flags. */
-    FREE_CLEARS_FLAGS,
-    /** The swap-out hook is a no-op for an untagged page. */
-    SAVE_SKIPS_UNTAGGED,
-    /** Restore and invalidate are no-ops for the swap slots that {@link UntaggedSlots#untaggedSlots} counts. */
-    KNOWS_UNTAGGED_SLOTS,
-    /** When a page is read from swap, the hooks only initialise its tags and call {@link ArchHooks#swapRestore}. */
-    READ_ONLY_RESTORES;
+    FREE_CLEARS_FLAGS;
 
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.METHOD)

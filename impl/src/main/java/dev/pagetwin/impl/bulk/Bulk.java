@@ -24,7 +24,7 @@ import java.util.Set;
  * its precondition does not hold, and fails if it returns an errno. Unless its javadoc says otherwise, the operation
  * then ends with that result.
  *
- * <p>Single steps are slow, so each operation loops over its range like this:
+ * <p>Single steps are slow, so each of the manager's system calls loops over its range like this:
  *
  * <ol>
  *   <li>Offer the next PTEs to a <em>fast path</em>. The fast path handles a <em>run</em>, as many consecutive PTEs as
@@ -36,7 +36,8 @@ import java.util.Set;
  * and returns 40. Offered the 41st, it returns 0, so a single step zaps that entry. The fast path then zaps the last
  * 59.
  *
- * <p>{@code BulkTest} checks that both ways reach the same state.
+ * <p>Populating, swapping and swapoff take only single steps. They serve the checker, which sets up its large machines
+ * with them. The manager chooses each frame and slot by itself.
  *
  * <p>Addresses and lengths are in pages.
  */
@@ -47,13 +48,10 @@ public final class Bulk {
 
     private final FastPathPermission fastPaths;
 
-    private final PopulateRuns populateRuns;
     private final ForkRuns forkRuns;
     private final ProtectRuns protectRuns;
     private final MoveRuns moveRuns;
     private final ZapRuns zapRuns;
-    private final SwapOutRuns swapOutRuns;
-    private final SwapInRuns swapInRuns;
 
     private final RangeSwapOut rangeSwapOut;
     private final RangeSwapIn rangeSwapIn;
@@ -67,16 +65,11 @@ public final class Bulk {
         fastPaths = new FastPathPermission(k, referencePaths);
         Set<Guarantee> guarantees = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, guarantees);
-        populateRuns = new PopulateRuns(k, guarantees);
         forkRuns = new ForkRuns(k, guarantees);
         protectRuns = new ProtectRuns(k, guarantees);
         moveRuns = new MoveRuns(k, guarantees);
-        SinglePageSwapOut singlePageOut = new SinglePageSwapOut(k, guarantees, zapRuns);
-        SinglePageSwapIn singlePageIn = new SinglePageSwapIn(k, guarantees);
-        swapOutRuns = new SwapOutRuns(k, guarantees, singlePageOut);
-        swapInRuns = new SwapInRuns(k, guarantees, singlePageIn);
-        rangeSwapOut = new RangeSwapOut(steps, k, fastPaths, swapOutRuns, singlePageOut);
-        rangeSwapIn = new RangeSwapIn(steps, k, fastPaths, swapInRuns, singlePageIn);
+        rangeSwapOut = new RangeSwapOut(steps, k);
+        rangeSwapIn = new RangeSwapIn(steps, k);
         packedTags = new byte[k.geometry.tagBytes()];
     }
 
@@ -237,47 +230,14 @@ public final class Bulk {
         if (va + len > k.geometry.vas() || firstPage + len > k.geometry.frames()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        boolean useFastPaths = fastPaths.isGranted();
-        int populated = 0;
-        while (populated < len) {
-            @VpnNo int at = Ids.vpn(va + populated);
-            @PfnNo int page = Ids.pfn(firstPage + populated);
-            long result = steps.fault.fault(mm, at, /* write= */ true, page);
+        long result = ResultCode.OK;
+        for (int i = 0; i < len && result == ResultCode.OK; i++) {
+            result = steps.fault.fault(mm, Ids.vpn(va + i), /* write= */ true, Ids.pfn(firstPage + i));
             if (result == ResultCode.OK) {
-                result = steps.store.store(mm, at, value);
-            }
-            if (result != ResultCode.OK) {
-                return result;
-            }
-            populated++;
-            if (useFastPaths) {
-                // The steps have just shown that this VMA allows the write. So the fast path can populate the following
-                // pages that have the same VMA flags.
-                populated += populateFollowing(mm, at, page, len - populated, value);
+                result = steps.store.store(mm, Ids.vpn(va + i), value);
             }
         }
-        return ResultCode.OK;
-    }
-
-    /**
-     * Populates up to {@code max} pages after {@code va}, with the frames after {@code page}. Stops at the first page
-     * whose VMA flags differ from the flags at {@code va}, or that the fast path declines. Returns how many pages it
-     * has populated.
-     */
-    private int populateFollowing(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
-        int done = 0;
-        while (done < max) {
-            @VpnNo int nextVa = Ids.vpn(va + 1 + done);
-            if (k.mms.vma(mm, nextVa) != k.mms.vma(mm, va)) {
-                break;
-            }
-            int handled = populateRuns.populate(mm, nextVa, max - done, Ids.pfn(page + 1 + done), value);
-            if (handled == 0) {
-                break;
-            }
-            done += handled;
-        }
-        return done;
+        return result;
     }
 
     /** {@code stg} (store a memory tag) on each granule of each page of the range. */
@@ -378,12 +338,9 @@ public final class Bulk {
     }
 
     public long batchedPtes(FastLoop loop) {
-        return populateRuns.batchedPtes(loop)
-                + forkRuns.batchedPtes(loop)
+        return forkRuns.batchedPtes(loop)
                 + protectRuns.batchedPtes(loop)
                 + moveRuns.batchedPtes(loop)
-                + zapRuns.batchedPtes(loop)
-                + swapOutRuns.batchedPtes(loop)
-                + swapInRuns.batchedPtes(loop);
+                + zapRuns.batchedPtes(loop);
     }
 }

@@ -2,14 +2,11 @@ package dev.pagetwin.impl.bulk;
 
 /** The loops of {@link Bulk} that process uniform PTEs without calling the arch hooks. */
 public enum FastLoop {
-    POPULATE,
     FORK,
     /** The loop of mprotect that reads only the PTEs. */
     PROTECT,
     /** The loop of mprotect that also reads the flags of each page. */
     PROTECT_BY_PAGE,
     MOVE,
-    ZAP,
-    SWAP_OUT,
-    SWAP_IN
+    ZAP
 }

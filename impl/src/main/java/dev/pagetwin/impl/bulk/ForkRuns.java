@@ -30,7 +30,7 @@ final class ForkRuns extends PteRuns {
     int fork(int mm, int child, @VpnNo int va, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        // Staying in one block of 512 PTEs lets us update its counters just once.
+        // Staying in one block lets us update its counters just once.
         int count = k.mms.countCopiedByFork(mm, va, limitToBlock(to, limitToBlock(from, max)));
         long firstPte = ptes[from];
         if (PteCodec.isSwap(firstPte)) {
@@ -62,15 +62,16 @@ final class ForkRuns extends PteRuns {
     /**
      * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
      * {@code to}. Stops at a PTE that is unlike the first PTE, at a PTE that the child has already, and at a page that
-     * is in a large folio, needs its tags initialised, or has 128 or more references. Returns the number of PTEs.
+     * is in a large folio, needs its tags initialised, or has a high count. Returns the number of PTEs.
      *
      * @param hookInitsTags whether the {@code set_pte_at} hook, which this loop skips, would initialise a page's tags
      */
-    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookInitsTags) {
+    private int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookInitsTags) {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special, contiguous, user and tagged.
         long commonBits = PteCodec.exposure(ptes[from]);
         boolean needsTaggedPage = hookInitsTags && PteCodec.exposesTags(commonBits);
         long requiredFlags = FrameWord.requiredFlags(needsTaggedPage, /* exclusive= */ false);
+        long highCounts = frames.highCounts();
         for (int i = 0; i < count; i++) {
             long pte = ptes[from + i];
             if (PteCodec.exposure(pte) != commonBits || ptes[to + i] != PteCodec.NONE) {
@@ -78,7 +79,7 @@ final class ForkRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long structPage = frameWords[pfn];
-            if (!FrameWord.canShare(structPage, requiredFlags)) {
+            if (!FrameWord.canShare(structPage, requiredFlags, highCounts)) {
                 return i;
             }
             frameWords[pfn] = FrameWord.afterSharing(structPage);

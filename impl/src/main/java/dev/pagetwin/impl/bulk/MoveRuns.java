@@ -29,7 +29,7 @@ final class MoveRuns extends PteRuns {
     int move(int mm, @VpnNo int va, @VpnNo int destination, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
-        // Staying in one block of 512 PTEs lets us update its counters just once.
+        // Staying in one block lets us update its counters just once.
         int count = limitToBlock(to, limitToBlock(from, max));
         boolean anyPins = !k.mms.pins().isEmpty();
         long firstPte = ptes[from];

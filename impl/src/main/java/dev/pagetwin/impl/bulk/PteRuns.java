@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.bulk;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -11,7 +13,6 @@ import java.util.Set;
 
 /**
  * The base class of the fast paths of {@link Bulk}. They write the arrays of PTEs and frames directly.
- * {@link SinglePageSwapIn} and {@link SinglePageSwapOut} borrow the same fields, but handle one PTE at a time.
  *
  * <p>Each call of a fast path processes one run, a sequence of consecutive ordinary PTEs, and returns its length. If
  * that is 0, {@link Bulk} takes a single step instead. An ordinary PTE is a swap entry, or maps an order-0 folio. PMD
@@ -25,11 +26,10 @@ import java.util.Set;
  *   <li>Where the fast loop stops, a method such as {@code forkOne} or {@code zapOne} handles one PTE with all checks
  *       and hooks, and the fast loop resumes. If that method refuses the PTE too, the run ends.
  *   <li>They update the PTE counters. The page tables count the present PTEs and the swap entries in each block of
- *       {@link PageTables#BLOCK} PTEs. A run never leaves its block, so one update suffices.
+ *       {@link Threshold#PTE_BLOCK} PTEs. A run never leaves its block, so one update suffices.
  * </ol>
  *
- * <p>The result equals that of the single steps, because no other thread runs meanwhile; {@code BulkTest} compares the
- * two. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
+ * <p>The result equals that of the single steps, because no other thread runs meanwhile. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
  */
 abstract class PteRuns {
     final Core k;
@@ -49,6 +49,9 @@ abstract class PteRuns {
 
     final boolean setPteInitsTags;
 
+    private final Thresholds thresholds;
+    private final int blockSize;
+
     private final long[] batchedPtes = new long[FastLoop.values().length];
 
     PteRuns(Core k, Set<Guarantee> guarantees) {
@@ -58,6 +61,8 @@ abstract class PteRuns {
         swap = k.swap;
         ptes = tables.words();
         frameWords = frames.words();
+        thresholds = k.geometry.thresholds();
+        blockSize = thresholds.of(Threshold.PTE_BLOCK);
         setPteHasEffect = !guarantees.contains(Guarantee.SET_IDLE);
         setPteInitsTags = guarantees.contains(Guarantee.SET_INITS_TAGS);
     }
@@ -70,9 +75,9 @@ abstract class PteRuns {
         return batchedPtes[loop.ordinal()];
     }
 
-    static int limitToBlock(int at, int max) {
-        int offsetInBlock = at & (PageTables.BLOCK - 1);
-        return Math.min(PageTables.BLOCK - offsetInBlock, max);
+    final int limitToBlock(int at, int max) {
+        int leftInBlock = blockSize - (at & (blockSize - 1));
+        return thresholds.reach(Threshold.PTE_BLOCK, max > leftInBlock) ? leftInBlock : max;
     }
 
     /** Whether the PTE maps a page other than the zero page, and is not part of a contpte block. */

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Swaps in many pages, by page faults or by swapoff, with the same result as the kernel steps that {@link Bulk#swapIn}
+ * Swaps in many pages, by page faults or by swapoff, by the kernel steps that {@link Bulk#swapIn}
  * and {@link Bulk#swapoff} list.
  */
 final class RangeSwapIn {
@@ -18,23 +18,11 @@ final class RangeSwapIn {
 
     private final Core k;
 
-    private final FastPathPermission fastPaths;
-    private final SwapInRuns swapInRuns;
-    private final SinglePageSwapIn singlePage;
-
     private int frameCursor;
 
-    RangeSwapIn(
-            KernelPaths steps,
-            Core k,
-            FastPathPermission fastPaths,
-            SwapInRuns swapInRuns,
-            SinglePageSwapIn singlePage) {
+    RangeSwapIn(KernelPaths steps, Core k) {
         this.steps = steps;
         this.k = k;
-        this.fastPaths = fastPaths;
-        this.swapInRuns = swapInRuns;
-        this.singlePage = singlePage;
     }
 
     // ---- page faults
@@ -47,25 +35,17 @@ final class RangeSwapIn {
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstSwapped(mm, va, last);
         while (at != Ids.NO_VPN) {
-            int handled = trySwapInRun(mm, at, last - at + 1, /* fault= */ true);
-            if (handled == 0) {
-                long result = swapInPage(mm, at);
-                if (result != ResultCode.OK) {
-                    return result;
-                }
-                handled = 1;
+            long result = swapInPage(mm, at);
+            if (result != ResultCode.OK) {
+                return result;
             }
-            at = nextSwapEntry(mm, at + handled, last);
+            at = nextSwapEntry(mm, at + 1, last);
         }
         return ResultCode.OK;
     }
 
     private long swapInPage(int mm, @VpnNo int va) {
         @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
-        if (fastPaths.isGranted() && singlePage.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
-            singlePage.swapIn(mm, va, slot, nextFreeFrame(), /* fault= */ true);
-            return ResultCode.OK;
-        }
         long result = steps.swapIn.lookup(mm, va);
         if (result == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
             // The lookup found no page in the swap cache.
@@ -111,30 +91,12 @@ final class RangeSwapIn {
         @VpnNo int at = k.mms.firstSwapped(mm, 0, last);
         while (at != Ids.NO_VPN) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
-            int ptesLeft = last - at + 1;
-            // An entry of another device is skipped, by counting it as handled.
-            int handled = isOnDevice ? trySwapInRun(mm, at, ptesLeft, /* fault= */ false) : 1;
-            if (handled == 0) {
-                unusePte(mm, at, slot);
-                handled = 1;
+            if (k.geometry.swapDeviceOf(slot) == device) {
+                readIntoSwapCache(slot);
+                steps.unuse.unuse(mm, at);
+                freeSwapIfUnused(slot);
             }
-            at = nextSwapEntry(mm, at + handled, last);
-        }
-    }
-
-    private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
-        @PfnNo int frame = nextFreeFrame();
-        // The fast path needs mmap_lock for reading, and a slot that is in use but not in the swap cache.
-        // canReadSlot() returns the reason why the slot cannot be read, so null means that it can.
-        boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
-        boolean canUseFastPath = canRead && frame != Ids.NO_PFN && fastPaths.isGranted();
-        if (canUseFastPath) {
-            singlePage.swapIn(mm, va, slot, frame, /* fault= */ false);
-        } else {
-            readIntoSwapCache(slot);
-            steps.unuse.unuse(mm, va);
-            freeSwapIfUnused(slot);
+            at = nextSwapEntry(mm, at + 1, last);
         }
     }
 
@@ -146,23 +108,6 @@ final class RangeSwapIn {
     }
 
     // ---- used by both
-
-    /** @param fault true for a page fault, false for swapoff */
-    private int trySwapInRun(int mm, @VpnNo int va, int max, boolean fault) {
-        if (!fastPaths.isGranted()) {
-            return 0;
-        }
-        @PfnNo int frame = nextFreeFrame();
-        if (frame == Ids.NO_PFN) {
-            return 0;
-        }
-        int handled = swapInRuns.swapInRun(mm, va, max, frame, fault);
-        if (handled != 0) {
-            // The run has left no free frame below lastFrame(), so the next search can start there.
-            frameCursor = swapInRuns.lastFrame();
-        }
-        return handled;
-    }
 
     private void freeSwapIfUnused(@SlotNo int slot) {
         @PfnNo int cached = k.swap.cachedAt(slot);

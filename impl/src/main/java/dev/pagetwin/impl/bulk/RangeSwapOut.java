@@ -12,30 +12,18 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Swaps out the pages of an address range, with the same result as the kernel steps that {@link Bulk#swapOut} lists.
+ * Swaps out the pages of an address range, by the kernel steps that {@link Bulk#swapOut} lists.
  */
 final class RangeSwapOut {
     private final KernelPaths steps;
 
     private final Core k;
 
-    private final FastPathPermission fastPaths;
-    private final SwapOutRuns swapOutRuns;
-    private final SinglePageSwapOut singlePage;
-
     private int slotCursor;
 
-    RangeSwapOut(
-            KernelPaths steps,
-            Core k,
-            FastPathPermission fastPaths,
-            SwapOutRuns swapOutRuns,
-            SinglePageSwapOut singlePage) {
+    RangeSwapOut(KernelPaths steps, Core k) {
         this.steps = steps;
         this.k = k;
-        this.fastPaths = fastPaths;
-        this.swapOutRuns = swapOutRuns;
-        this.singlePage = singlePage;
     }
 
     long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
@@ -46,15 +34,11 @@ final class RangeSwapOut {
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstWithPage(mm, va, last);
         while (at != Ids.NO_VPN) {
-            int handled = trySwapOutRun(mm, at, last - at + 1);
-            if (handled == 0) {
-                long pte = k.mms.pte(mm, at);
-                if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
-                    swapOutPage(mm, at, PteCodec.pfn(pte));
-                }
-                handled = 1;
+            long pte = k.mms.pte(mm, at);
+            if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
+                swapOutPage(mm, at, PteCodec.pfn(pte));
             }
-            at = nextWithPage(mm, at + handled, last);
+            at = nextWithPage(mm, at + 1, last);
         }
         return ResultCode.OK;
     }
@@ -63,27 +47,8 @@ final class RangeSwapOut {
         return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
     }
 
-    private int trySwapOutRun(int mm, @VpnNo int va, int max) {
-        if (!fastPaths.isGranted()) {
-            return 0;
-        }
-        @SlotNo int slot = nextFreeSlot();
-        if (slot == Ids.NO_SLOT) {
-            return 0;
-        }
-        int handled = swapOutRuns.swapOutRun(mm, va, max, slot);
-        slotCursor += handled;
-        return handled;
-    }
-
     private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextFreeSlot();
-        // permitsReclaim() means that no system call in progress holds a page table lock.
-        boolean canTryFastPath = slot != Ids.NO_SLOT && fastPaths.isGranted() && singlePage.permitsReclaim(mm);
-        boolean swappedOut = canTryFastPath && singlePage.swapOut(mm, va, slot);
-        if (swappedOut) {
-            return;
-        }
         long isolateResult =
                 k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
         if (isolateResult != ResultCode.OK) {

@@ -32,7 +32,7 @@ final class ZapRuns extends PteRuns {
      */
     int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        // Staying in one block of 512 PTEs lets us update its counters just once.
+        // Staying in one block lets us update its counters just once.
         int count = limitToBlock(at, max);
         boolean anyPins = !k.mms.pins().isEmpty();
         long firstPte = ptes[at];
@@ -70,6 +70,7 @@ final class ZapRuns extends PteRuns {
     private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special and contiguous.
         long commonBits = PteCodec.kind(ptes[at]);
+        long highCounts = frames.highCounts();
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
             if (PteCodec.kind(pte) != commonBits) {
@@ -79,7 +80,7 @@ final class ZapRuns extends PteRuns {
             long structPage = frameWords[pfn];
             if (freesPages && FrameWord.isMappedOnce(structPage)) {
                 frameWords[pfn] = FrameWord.UNUSED;
-            } else if (FrameWord.isMappedSeveralTimes(structPage) && !isShmemPage(pfn)) {
+            } else if (FrameWord.isMappedSeveralTimes(structPage, highCounts) && !isShmemPage(pfn)) {
                 frameWords[pfn] = FrameWord.afterUnmapping(structPage);
             } else {
                 return i;
@@ -151,7 +152,7 @@ final class ZapRuns extends PteRuns {
         return true;
     }
 
-    void free(@PfnNo int pfn) {
+    private void free(@PfnNo int pfn) {
         if (freeClearsFlags) {
             k.storage.free(pfn, /* pages= */ 1);
             frames.clearTagFlags(pfn);

@@ -1,5 +1,8 @@
 package dev.pagetwin.impl.manager;
 
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
@@ -7,13 +10,12 @@ import java.util.function.IntPredicate;
 final class Buddy {
     static final int NONE = -1;
 
-    /** {@code MAX_PAGE_ORDER}. */
-    private static final int MAX_ORDER = 10;
-
+    private final Thresholds thresholds;
+    private final int maxOrder;
     private final int start;
     private final int end;
 
-    private final int[] heads = new int[MAX_ORDER + 1];
+    private final int[] heads;
 
     // These three are indexed by a run's first number, less start.
     private final int[] next;
@@ -23,8 +25,8 @@ final class Buddy {
     private int freeCount;
 
     /** All numbers from {@code start} to before {@code end} are free. */
-    static Buddy of(int start, int end) {
-        Buddy buddy = new Buddy(start, end);
+    static Buddy of(int start, int end, Geometry geometry) {
+        Buddy buddy = new Buddy(start, end, geometry);
         // Downwards, so that low numbers are allocated first.
         for (int number = end - 1; number >= start; number--) {
             buddy.free(number);
@@ -32,7 +34,10 @@ final class Buddy {
         return buddy;
     }
 
-    private Buddy(int start, int end) {
+    private Buddy(int start, int end, Geometry geometry) {
+        thresholds = geometry.thresholds();
+        maxOrder = Math.max(thresholds.of(Threshold.BUDDY_ORDER), geometry.order());
+        heads = new int[maxOrder + 1];
         this.start = start;
         this.end = end;
         next = new int[end - start];
@@ -52,7 +57,7 @@ final class Buddy {
 
     /** Allocates a run out of the smallest free one that is large enough, or returns NONE. */
     int take(int order) {
-        for (int found = order; found <= MAX_ORDER; found++) {
+        for (int found = order; found <= maxOrder; found++) {
             int run = heads[found];
             if (run != NONE) {
                 return cut(run, run, order);
@@ -63,7 +68,7 @@ final class Buddy {
 
     /** Like {@link #take(int)}, but puts each run back at the tail of its list until {@code accepts} likes one. */
     int take(int order, IntPredicate accepts) {
-        for (int found = order; found <= MAX_ORDER; found++) {
+        for (int found = order; found <= maxOrder; found++) {
             int first = heads[found];
             while (heads[found] != NONE) {
                 int run = heads[found];
@@ -90,7 +95,7 @@ final class Buddy {
     void free(int number) {
         int run = number;
         int order = 0;
-        while (order < MAX_ORDER && isFreeRun(run ^ 1 << order, order)) {
+        while (order < maxOrder && isFreeRun(run ^ 1 << order, order)) {
             unlink(run ^ 1 << order);
             run &= ~(1 << order);
             order++;
@@ -99,7 +104,7 @@ final class Buddy {
     }
 
     private int freeRunAround(int number, int minOrder) {
-        for (int order = minOrder; order <= MAX_ORDER; order++) {
+        for (int order = minOrder; order <= maxOrder; order++) {
             int run = number & -(1 << order);
             if (isFreeRun(run, order)) {
                 return run;
@@ -114,6 +119,7 @@ final class Buddy {
 
     private int cut(int run, int wanted, int order) {
         int runOrder = orderIfFree[run - start];
+        thresholds.reach(Threshold.BUDDY_ORDER, /* isAbove= */ runOrder == maxOrder);
         unlink(run);
         for (int half = runOrder - 1; half >= order; half--) {
             int halfWithWanted = wanted & -(1 << half);

@@ -40,9 +40,9 @@ public final class FreeFrames {
         this.view = view;
         cmaStart = config.frames() - config.cmaFrames();
         cmaEnd = policy.listsStorageAsCma() ? config.allFrames() : config.frames();
-        ordinary = Buddy.of(0, cmaStart);
-        cma = Buddy.of(cmaStart, cmaEnd);
-        storage = Buddy.of(cmaEnd, config.allFrames());
+        ordinary = Buddy.of(0, cmaStart, view.geometry());
+        cma = Buddy.of(cmaStart, cmaEnd, view.geometry());
+        storage = Buddy.of(cmaEnd, config.allFrames(), view.geometry());
         holds = new byte[config.allFrames()];
     }
 

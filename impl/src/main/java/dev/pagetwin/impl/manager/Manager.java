@@ -5,6 +5,8 @@ import static dev.pagetwin.impl.manager.Steps.must;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -35,8 +37,6 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
 public final class Manager implements Memory {
-    /** Each {@code zap} step searches from the start of its call's range, so a long range takes several calls. */
-    private static final int PAGES_OF_DONTNEED = 32;
 
     private final Config config;
     private final Claim claim;
@@ -75,21 +75,26 @@ public final class Manager implements Memory {
 
     /** Takes both a design and a policy. */
     public Manager(Config config, ArchHooks design, AllocationPolicy policy) {
-        this(config, design, policy, Paths.REFERENCE, Steps::new);
+        this(config, design, policy, Paths.REFERENCE, Steps::new, Thresholds.REAL);
     }
 
     /**
-     * For the checker, whose paths may have a seeded bug and whose steps may run on a twin.
+     * For the checker, whose paths may have a seeded bug, whose steps may run on a twin, and whose thresholds are tiny.
      *
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
     public Manager(
-            Config config, ArchHooks design, AllocationPolicy policy, Paths paths, Function<Kernel, Steps> newSteps) {
+            Config config,
+            ArchHooks design,
+            AllocationPolicy policy,
+            Paths paths,
+            Function<Kernel, Steps> newSteps,
+            Thresholds thresholds) {
         this.config = config;
         claim = policy.claim();
         Tuning tuning = new Tuning(/* slotCache= */ false, /* syncDevice= */ true, claim);
-        kernel = new Kernel(config.geometry(), tuning, design, paths);
+        kernel = new Kernel(config.geometry().with(thresholds), tuning, design, paths);
         view = kernel.view();
         steps = newSteps.apply(kernel);
         parts = new Parts(config, policy, view, steps);
@@ -185,6 +190,10 @@ public final class Manager implements Memory {
         forEachPage(pid, pointer, tags.length, GRANULE, (va, granule, from, length) -> {
             long pte = walk(pid, va, /* write= */ true);
             touch(va, pte);
+            if (PteCodec.isTagged(pte) && length == PAGE / GRANULE) {
+                must(steps.setTags(pid, va, (_, index) -> tags[from + index] & 15));
+                return;
+            }
             for (int i = 0; PteCodec.isTagged(pte) && i < length; i++) {
                 must(steps.stg(pid, va, granule + i, tags[from + i] & 15));
             }
@@ -321,10 +330,14 @@ public final class Manager implements Memory {
     public void dontNeed(int pid, int page, int pages) {
         requireMapped(pid, page, pages);
         int last = page + pages - 1;
+        // Each zap step searches from the start of its call's range, so a long range takes several calls.
+        Thresholds thresholds = view.geometry().thresholds();
+        int pagesOfCall = thresholds.of(Threshold.DONTNEED_PAGES);
+        thresholds.reach(Threshold.DONTNEED_PAGES, /* isAbove= */ pages > pagesOfCall);
         for (@VpnNo int va = view.firstPopulated(pid, page, last);
                 va != Ids.NO_VPN;
-                va = view.firstPopulated(pid, va + PAGES_OF_DONTNEED, last)) {
-            must(steps.dontNeed(pid, va, Math.min(PAGES_OF_DONTNEED, last - va + 1)));
+                va = view.firstPopulated(pid, va + pagesOfCall, last)) {
+            must(steps.dontNeed(pid, va, Math.min(pagesOfCall, last - va + 1)));
             while (view.calls().is(pid, CallKind.ZAPPING)) {
                 must(steps.zap(pid));
             }

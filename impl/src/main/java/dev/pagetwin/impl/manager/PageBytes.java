@@ -2,6 +2,8 @@ package dev.pagetwin.impl.manager;
 
 import static dev.pagetwin.spec.memory.Memory.PAGE;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
@@ -15,17 +17,20 @@ final class PageBytes {
     /** The buffer of zeros. Its references are not counted, so it never seems to have just one. */
     private static final int ZEROS = 0;
 
-    private static final int CHUNK_SHIFT = 4;
-    private static final int BUFFERS_IN_CHUNK = 1 << CHUNK_SHIFT;
-
+    private final Thresholds thresholds;
+    private final int chunkShift;
     private final int[] bufferOfFrame;
     private final int[] bufferOfSlot;
     private final IntArrayStack freeBuffers = new IntArrayStack();
-    private byte[][] chunks = {new byte[BUFFERS_IN_CHUNK * PAGE]};
-    private int[] references = new int[BUFFERS_IN_CHUNK];
+    private byte[][] chunks;
+    private int[] references;
     private int bufferCount = 1;
 
-    PageBytes(int frames, int slots) {
+    PageBytes(int frames, int slots, Thresholds thresholds) {
+        this.thresholds = thresholds;
+        chunkShift = thresholds.log2Of(Threshold.BYTE_CHUNK);
+        chunks = new byte[][] {new byte[PAGE << chunkShift]};
+        references = new int[1 << chunkShift];
         bufferOfFrame = new int[frames];
         bufferOfSlot = new int[slots];
     }
@@ -116,17 +121,17 @@ final class PageBytes {
             System.arraycopy(chunks, 0, grown, 0, chunks.length);
             chunks = grown;
         }
-        if (startOf(bufferCount) == 0) {
-            chunks[bufferCount >> CHUNK_SHIFT] = new byte[BUFFERS_IN_CHUNK * PAGE];
+        if (thresholds.reach(Threshold.BYTE_CHUNK, startOf(bufferCount) == 0)) {
+            chunks[bufferCount >> chunkShift] = new byte[PAGE << chunkShift];
         }
         return bufferCount++;
     }
 
     private byte[] chunkOf(int buffer) {
-        return chunks[buffer >> CHUNK_SHIFT];
+        return chunks[buffer >> chunkShift];
     }
 
-    private static int startOf(int buffer) {
-        return (buffer & BUFFERS_IN_CHUNK - 1) * PAGE;
+    private int startOf(int buffer) {
+        return (buffer & (1 << chunkShift) - 1) * PAGE;
     }
 }

@@ -25,8 +25,9 @@ final class Parts implements FreeListener {
         this.view = view;
         this.steps = steps;
         frames = new FreeFrames(config, policy, view);
-        slots = Buddy.of(0, config.slots());
-        bytes = new PageBytes(config.allFrames(), config.slots());
+        slots = Buddy.of(0, config.slots(), view.geometry());
+        bytes = new PageBytes(
+                config.allFrames(), config.slots(), view.geometry().thresholds());
         rmap = new ReverseMap(view);
         referenced = new boolean[config.allFrames()];
     }

@@ -2,6 +2,7 @@ package dev.pagetwin.impl.manager;
 
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.bulk.TagPattern;
 import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.PfnNo;
@@ -81,6 +82,11 @@ public class Steps {
 
     protected long stg(int mm, @VpnNo int va, int granule, int tag) {
         return k.stg.stg(mm, va, granule, tag);
+    }
+
+    /** {@link #stg} on each granule of a page. */
+    protected long setTags(int mm, @VpnNo int va, TagPattern tags) {
+        return k.bulk().setTags(mm, va, /* len= */ 1, tags);
     }
 
     protected long cowReuse(int mm, @VpnNo int va) {

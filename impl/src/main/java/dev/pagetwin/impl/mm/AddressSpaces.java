@@ -54,11 +54,11 @@ public final class AddressSpaces {
         ptes = tables.words();
         vmas = new byte[mmCount * pagesPerMm];
         int filePages = geometry.offsets();
-        offsets = new SparseIntArray(filePages == 0 ? 0 : mmCount * pagesPerMm, NO_OFFSET);
+        offsets = new SparseIntArray(filePages == 0 ? 0 : mmCount * pagesPerMm, NO_OFFSET, geometry.thresholds());
         mtePages = new int[mmCount];
         pmdOrder = geometry.order();
         pmdBitmap = new PmdBitmap(geometry, tables);
-        pins = new PinTable(mmCount, pagesPerMm);
+        pins = new PinTable(mmCount, pagesPerMm, geometry.thresholds());
     }
 
     /** The PTE-level accessors. Not for PMD-mapped ranges. */

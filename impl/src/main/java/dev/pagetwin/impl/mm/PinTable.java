@@ -3,6 +3,7 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
@@ -22,10 +23,10 @@ public final class PinTable {
 
     private final SparseIntArray flags;
 
-    PinTable(int mmCount, int pagesPerMm) {
+    PinTable(int mmCount, int pagesPerMm, Thresholds thresholds) {
         this.pagesPerMm = pagesPerMm;
-        pages = new SparseIntArray(mmCount * pagesPerMm, Ids.NO_PFN);
-        flags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0);
+        pages = new SparseIntArray(mmCount * pagesPerMm, Ids.NO_PFN, thresholds);
+        flags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0, thresholds);
     }
 
     public @PfnNo int page(int mm, @VpnNo int va) {

@@ -185,11 +185,6 @@ public final class PteCodec {
         return Ids.pfn((int) ((pte >>> PFN_SHIFT) & PFN_MASK));
     }
 
-    /** Replaces the PFN of a present PTE. */
-    public static long withPfn(long pte, @PfnNo int pfn) {
-        return (pte & ~PFN_FIELD) | ((long) pfn << PFN_SHIFT);
-    }
-
     /** A present PTE with its PFN masked out. */
     public static long withoutPfn(long pte) {
         return pte & ~PFN_FIELD;
@@ -441,14 +436,6 @@ public final class PteCodec {
     /** {@code pte_swp_clear_exclusive}. */
     public static long swapShared(long pte) {
         return pte & ~SWAP_EXCLUSIVE;
-    }
-
-    /**
-     * The swap entry for the slot that lies {@code places} slots after the slot of {@code pte}. {@code pte} must not be
-     * exclusive, and the result is exclusive if requested.
-     */
-    public static long swapAfter(long pte, int places, boolean exclusive) {
-        return (pte + ((long) places << OFFSET_SHIFT)) | (exclusive ? SWAP_EXCLUSIVE : 0);
     }
 
     /** The type of a swap or migration entry. */

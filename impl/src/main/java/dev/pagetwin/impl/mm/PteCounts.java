@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.mm;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
@@ -7,7 +9,8 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * Counts the PTEs of each kind, so that a scan of the page tables can skip ranges without the kind that it looks for.
  * {@code at} is an index into the one array of {@link PageTables}.
  *
- * <p>There are counters for each block of 512 PTEs, and for each group of 128 blocks. Each block or group has four
+ * <p>There are counters for each {@link Threshold#PTE_BLOCK}, and for each {@link Threshold#PTE_GROUP}.
+ * Each block or group has four
  * consecutive counters, indexed by kind. The counter for {@link #EMPTY} is updated like the others, to save a branch,
  * but means nothing and is never read.
  */
@@ -28,20 +31,22 @@ final class PteCounts {
     static final int MIGRATION_MASK = 1 << MIGRATION;
     static final int NON_EMPTY_MASK = MAPPED_MASK | SWAP_MASK | MIGRATION_MASK;
 
-    static final int BLOCK_SHIFT = 9;
-
-    private static final int GROUP_SHIFT = 16;
-
     private static final int KIND_BITS = 2;
 
+    private final Thresholds thresholds;
+    private final int blockShift;
+    private final int groupShift;
     private final short[] blocks;
     private final int[] groups;
 
     private @MonotonicNonNull PteCounts recounted;
 
-    PteCounts(int pteCount) {
-        int blockCount = ((pteCount - 1) >> BLOCK_SHIFT) + 1;
-        int groupCount = ((pteCount - 1) >> GROUP_SHIFT) + 1;
+    PteCounts(int pteCount, Thresholds thresholds) {
+        this.thresholds = thresholds;
+        blockShift = thresholds.log2Of(Threshold.PTE_BLOCK);
+        groupShift = blockShift + thresholds.log2Of(Threshold.PTE_GROUP);
+        int blockCount = ((pteCount - 1) >> blockShift) + 1;
+        int groupCount = ((pteCount - 1) >> groupShift) + 1;
         blocks = new short[blockCount << KIND_BITS];
         groups = new int[groupCount << KIND_BITS];
     }
@@ -74,22 +79,26 @@ final class PteCounts {
         groups[group + newKind] += count;
     }
 
-    private static int firstCounterOfBlock(int at) {
-        return (at >> BLOCK_SHIFT) << KIND_BITS;
+    private int firstCounterOfBlock(int at) {
+        return (at >> blockShift) << KIND_BITS;
     }
 
-    private static int firstCounterOfGroup(int at) {
-        return (at >> GROUP_SHIFT) << KIND_BITS;
+    private int firstCounterOfGroup(int at) {
+        return (at >> groupShift) << KIND_BITS;
+    }
+
+    int lastOfBlock(int at) {
+        return at | (1 << blockShift) - 1;
     }
 
     void recount(long[] ptes) {
         Arrays.fill(blocks, (short) 0);
         Arrays.fill(groups, 0);
-        for (int blockStart = 0; blockStart < ptes.length; blockStart += 1 << BLOCK_SHIFT) {
+        for (int blockStart = 0; blockStart < ptes.length; blockStart += 1 << blockShift) {
             int mapped = 0;
             int swapped = 0;
             int migrating = 0;
-            int end = Math.min(ptes.length, blockStart + (1 << BLOCK_SHIFT));
+            int end = Math.min(ptes.length, blockStart + (1 << blockShift));
             for (int at = blockStart; at < end; at++) {
                 int kind = kind(ptes[at]);
                 mapped += kind == MAPPED ? 1 : 0;
@@ -112,9 +121,11 @@ final class PteCounts {
             int group = firstCounterOfGroup(at);
             int block = firstCounterOfBlock(at);
             if (!hasAnyOf(groups[group + MAPPED], groups[group + SWAP], groups[group + MIGRATION], kinds)) {
-                at = ((at >> GROUP_SHIFT) + 1) << GROUP_SHIFT;
+                thresholds.reach(Threshold.PTE_GROUP, /* isAbove= */ true);
+                at = ((at >> groupShift) + 1) << groupShift;
             } else if (!hasAnyOf(blocks[block + MAPPED], blocks[block + SWAP], blocks[block + MIGRATION], kinds)) {
-                at = ((at >> BLOCK_SHIFT) + 1) << BLOCK_SHIFT;
+                thresholds.reach(Threshold.PTE_GROUP, /* isAbove= */ false);
+                at = lastOfBlock(at) + 1;
             } else {
                 return at;
             }
@@ -129,7 +140,7 @@ final class PteCounts {
     }
 
     String malformed(long[] ptes) {
-        PteCounts actual = recounted == null ? new PteCounts(ptes.length) : recounted;
+        PteCounts actual = recounted == null ? new PteCounts(ptes.length, thresholds) : recounted;
         recounted = actual;
         actual.recount(ptes);
         for (int i = 0; i < blocks.length; i++) {

@@ -18,8 +18,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * primitive reads or writes a PTE.
  */
 public abstract class RawPageTables {
-    /** The number of consecutive PTEs that share one set of counters in {@link #counts}. */
-    public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
     private static final int MAX_WORDS = 1 << 30;
@@ -56,7 +54,7 @@ public abstract class RawPageTables {
             throw new IllegalArgumentException("mms=" + geometry.mms() + " times vas=" + vas + " is too much");
         }
         words = new long[geometry.mms() * vas];
-        counts = new PteCounts(words.length);
+        counts = new PteCounts(words.length, geometry.thresholds());
         lowestPfn = new int[geometry.mms()];
         highestPfn = new int[geometry.mms()];
         Arrays.fill(lowestPfn, EMPTY_LOWEST_PFN);
@@ -224,13 +222,6 @@ public abstract class RawPageTables {
         return pfn >= lowestPfn[mm] && pfn <= highestPfn[mm];
     }
 
-    public final void widenPfnBounds(int mm, @PfnNo int first, int count) {
-        if (count > 0) {
-            lowestPfn[mm] = Math.min(lowestPfn[mm], first);
-            highestPfn[mm] = Math.max(highestPfn[mm], first + count - 1);
-        }
-    }
-
     public final void inheritPfnBounds(int mm, int other) {
         lowestPfn[mm] = Math.min(lowestPfn[mm], lowestPfn[other]);
         highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
@@ -258,8 +249,7 @@ public abstract class RawPageTables {
     final int firstOfKinds(int from, int last, int kinds) {
         int index = counts.skipEmptyBlocks(from, last, kinds);
         while (index <= last) {
-            int lastOfBlock = index | (BLOCK - 1);
-            int end = Math.min(last, lastOfBlock);
+            int end = Math.min(last, counts.lastOfBlock(index));
             for (; index <= end; index++) {
                 int kindBit = 1 << PteCounts.kind(words[index]);
                 if ((kinds & kindBit) != 0) {
@@ -273,7 +263,7 @@ public abstract class RawPageTables {
 
     /**
      * Updates {@link #counts} after a caller has changed {@code count} PTEs directly in {@link #words}, for speed. The
-     * caller must also pass newly mapped PFNs to {@link #widenPfnBounds}, or call {@link #inheritPfnBounds}.
+     * caller must also call {@link #inheritPfnBounds} for newly mapped PFNs.
      *
      * @param index the index of one of the PTEs; all must lie in the same counting block
      * @param oldValue any PTE of the kind that they had before

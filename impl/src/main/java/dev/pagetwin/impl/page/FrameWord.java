@@ -41,13 +41,7 @@ public final class FrameWord {
 
     private static final long SEVERAL_MAPPINGS = 0xfeL << FrameWords.MAPCOUNT_SHIFT;
 
-    /** The top bit of each count. If both bits are clear, the counts are below 128, and adding 1 cannot overflow. */
-    private static final long COUNT_TOP_BITS = 0x80L << FrameWords.REFCOUNT_SHIFT | 0x80L << FrameWords.MAPCOUNT_SHIFT;
-
     private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
-
-    private static final long PRIVATE_MASK =
-            LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
     private FrameWord() {}
 
@@ -70,10 +64,12 @@ public final class FrameWord {
 
     /**
      * Whether fork can share the page by simply applying {@link #afterSharing}: the page has order 0 and the required
-     * flags, and both counts are below 128.
+     * flags, and neither count is high.
+     *
+     * @param highCounts from {@link Frames#highCounts}
      */
-    public static boolean canShare(long word, long requiredFlags) {
-        return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER | COUNT_TOP_BITS);
+    public static boolean canShare(long word, long requiredFlags, long highCounts) {
+        return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER | highCounts);
     }
 
     private static boolean matches(long word, long mustBeSet, long mustBeClear) {
@@ -91,50 +87,14 @@ public final class FrameWord {
         return (word & (LARGE_OR_CACHED | FrameWords.COUNTS)) == ONE_OF_EACH_COUNT;
     }
 
-    /** Whether the page is order-0, outside the swap cache, and mapped several times, with both counts below 128. */
-    public static boolean isMappedSeveralTimes(long word) {
-        return (word & (LARGE_OR_CACHED | COUNT_TOP_BITS)) == 0
+    /** Whether the page is order-0, outside the swap cache, and mapped several times, with neither count high. */
+    public static boolean isMappedSeveralTimes(long word, long highCounts) {
+        return (word & (LARGE_OR_CACHED | highCounts)) == 0
                 && (word & SEVERAL_REFERENCES) != 0
                 && (word & SEVERAL_MAPPINGS) != 0;
     }
 
     public static long afterUnmapping(long word) {
         return word - ONE_OF_EACH_COUNT;
-    }
-
-    // ---- new pages
-
-    /** The word of a new page that one PTE maps. {@code data}, 0 to 15, stands for the page's whole content. */
-    public static long ofNewPage(boolean exclusive, boolean dirty, int data) {
-        long flags = ALLOCATED | (exclusive ? ANON_EXCLUSIVE : 0) | (dirty ? DIRTY : 0);
-        return flags | ONE_OF_EACH_COUNT | (long) data << FrameWords.DATA_SHIFT;
-    }
-
-    public static long withTagFlags(long word) {
-        return word | MTE_BITS;
-    }
-
-    public static boolean isTagged(long word) {
-        return (word & MTE_TAGGED) != 0;
-    }
-
-    public static boolean isFree(long word) {
-        return (word & ALLOCATED) == 0;
-    }
-
-    // ---- swap-out
-
-    /** Like {@link #isMappedOnce}, and the page is not locked, lazyfree, under writeback or migrated away. */
-    public static boolean isEasyToSwapOut(long word) {
-        return (word & PRIVATE_MASK) == ONE_OF_EACH_COUNT;
-    }
-
-    /** {@code PageAnonExclusive}. */
-    public static boolean isExclusive(long word) {
-        return (word & ANON_EXCLUSIVE) != 0;
-    }
-
-    public static int data(long word) {
-        return (int) ((word & FrameWords.DATA) >>> FrameWords.DATA_SHIFT);
     }
 }

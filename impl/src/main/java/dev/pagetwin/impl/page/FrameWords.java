@@ -1,6 +1,8 @@
 package dev.pagetwin.impl.page;
 
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
@@ -15,12 +17,12 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  *   <tr><td>12 to 14</td><td>which kernel path, such as reclaim, holds the folio lock</td></tr>
  *   <tr><td>15</td><td>{@code PageKsm}</td></tr>
  *   <tr><td>16 to 19</td><td>data: a value that stands for the page's whole content</td></tr>
- *   <tr><td>20 to 27</td><td>{@code _refcount}, or {@value #OVERFLOWED} if it does not fit</td></tr>
+ *   <tr><td>20 to 27</td><td>{@code _refcount}, or {@link #overflowed} if it does not fit</td></tr>
  *   <tr><td>28 to 35</td><td>{@code _mapcount}, likewise</td></tr>
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
  *
- * <p>A count that does not fit in its 8 bits is kept in an overflow map, which only this class updates. The word of a
+ * <p>A count that does not fit in its field is kept in an overflow map, which only this class updates. The word of a
  * frame that was never used is 0.
  */
 final class FrameWords {
@@ -45,24 +47,32 @@ final class FrameWords {
     static final int SLOT_SHIFT = 36;
     static final long SLOT = -1L << SLOT_SHIFT;
 
-    /**
-     * The highest value of a count's 8-bit field. It means that the real count is in an overflow map. Since all its
-     * bits are set, it also serves as the field's mask.
-     */
-    private static final int OVERFLOWED = 255;
+    private static final int COUNT_MASK = 0xff;
 
     private static final int[] COUNT_SHIFTS = {REFCOUNT_SHIFT, MAPCOUNT_SHIFT};
 
     final long[] words;
 
-    /** The refcounts, by PFN, that do not fit in their field: negative, or at least {@link #OVERFLOWED}. */
+    /** While these bits of a word are clear, both counts are in the lower half of what their fields can hold. */
+    final long highCounts;
+
+    private final Thresholds thresholds;
+
+    /** The highest value of a count's field. It means that the real count is in an overflow map. */
+    private final int overflowed;
+
+    /** The refcounts, by PFN, that do not fit in their field: negative, or at least {@link #overflowed}. */
     private final IntIntHashMap overflowedRefcounts = new IntIntHashMap();
 
     private final IntIntHashMap overflowedMapcounts = new IntIntHashMap();
 
     private int largeFrames;
 
-    FrameWords(int frameCount) {
+    FrameWords(int frameCount, Thresholds thresholds) {
+        this.thresholds = thresholds;
+        overflowed = thresholds.of(Threshold.PAGE_COUNT);
+        long highBits = COUNT_MASK & ~(overflowed >> 1);
+        highCounts = highBits << REFCOUNT_SHIFT | highBits << MAPCOUNT_SHIFT;
         words = new long[frameCount];
     }
 
@@ -123,23 +133,24 @@ final class FrameWords {
     }
 
     private static int countField(long word, int countShift) {
-        return (int) (word >>> countShift) & OVERFLOWED;
+        return (int) (word >>> countShift) & COUNT_MASK;
     }
 
     int count(int pfn, int countShift) {
         int field = countField(words[pfn], countShift);
-        return field == OVERFLOWED ? overflowMap(countShift).get(pfn) : field;
+        return field == overflowed ? overflowMap(countShift).get(pfn) : field;
     }
 
     void setCount(int pfn, int countShift, int value) {
-        long otherFields = words[pfn] & ~((long) OVERFLOWED << countShift);
+        long otherFields = words[pfn] & ~((long) COUNT_MASK << countShift);
         if (hasOverflowed(pfn, countShift)) {
             overflowMap(countShift).removeKey(pfn);
+            thresholds.reach(Threshold.PAGE_COUNT, /* isAbove= */ value >= overflowed);
         }
-        if (value >= 0 && value < OVERFLOWED) {
+        if (value >= 0 && value < overflowed) {
             words[pfn] = otherFields | (long) value << countShift;
         } else {
-            words[pfn] = otherFields | (long) OVERFLOWED << countShift;
+            words[pfn] = otherFields | (long) overflowed << countShift;
             overflowMap(countShift).put(pfn, value);
         }
     }
@@ -147,8 +158,8 @@ final class FrameWords {
     int addToCount(int pfn, int countShift, int delta) {
         int field = countField(words[pfn], countShift);
         int sum = field + delta;
-        boolean sumFitsInField = sum >= 0 && sum < OVERFLOWED;
-        if (field == OVERFLOWED || !sumFitsInField) {
+        boolean sumFitsInField = sum >= 0 && sum < overflowed;
+        if (field == overflowed || !sumFitsInField) {
             sum = count(pfn, countShift) + delta;
             setCount(pfn, countShift, sum);
         } else {
@@ -158,8 +169,8 @@ final class FrameWords {
     }
 
     /** Whether both counts can be incremented without using the overflow maps. */
-    static boolean canIncrementCounts(long word) {
-        return countField(word, REFCOUNT_SHIFT) < OVERFLOWED - 1 && countField(word, MAPCOUNT_SHIFT) < OVERFLOWED - 1;
+    boolean canIncrementCounts(long word) {
+        return countField(word, REFCOUNT_SHIFT) < overflowed - 1 && countField(word, MAPCOUNT_SHIFT) < overflowed - 1;
     }
 
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
@@ -214,6 +225,6 @@ final class FrameWords {
     }
 
     private boolean hasOverflowed(int pfn, int countShift) {
-        return countField(words[pfn], countShift) == OVERFLOWED;
+        return countField(words[pfn], countShift) == overflowed;
     }
 }

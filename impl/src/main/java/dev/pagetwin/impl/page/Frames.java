@@ -59,11 +59,11 @@ public final class Frames {
     /** @throws IllegalArgumentException if the machine's highest swap slot does not fit in a word's slot field */
     public Frames(Geometry geometry) {
         int frameCount = geometry.frames();
-        structPages = new FrameWords(frameCount);
+        structPages = new FrameWords(frameCount, geometry.thresholds());
         words = structPages.words;
-        pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0);
-        migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN);
-        tags = TagMemory.create(geometry, TagMemory.MAX_FLAT_BYTES);
+        pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0, geometry.thresholds());
+        migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN, geometry.thresholds());
+        tags = TagMemory.create(geometry);
         hasDynamicTagStorage = !geometry.regions().isEmpty();
         tagStorage = new TagStorageFrames(geometry, structPages, tags);
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
@@ -470,6 +470,11 @@ public final class Frames {
         return words;
     }
 
+    /** The bits of a word that a fast loop must find clear before it adds 1 to the counts, or subtracts 1. */
+    public long highCounts() {
+        return structPages.highCounts;
+    }
+
     public boolean noneLarge() {
         return structPages.noneLarge();
     }
@@ -477,13 +482,6 @@ public final class Frames {
     /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
     public boolean noPinsOrMigrations() {
         return pincount.isAllDefault() && migrationTo.isAllDefault();
-    }
-
-    /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
-    public void zeroTagsUnreported(@PfnNo int first, int count) {
-        for (int i = first; i < first + count; i++) {
-            tags.zero(Ids.pfn(i));
-        }
     }
 
     /**
@@ -499,7 +497,7 @@ public final class Frames {
             return false;
         }
         words[pfn] = word & ~(long) FrameWord.ANON_EXCLUSIVE;
-        if (FrameWords.canIncrementCounts(word)) {
+        if (structPages.canIncrementCounts(word)) {
             // Neither count will overflow its bit field, so one addition increments both counts.
             words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
         } else {
@@ -529,11 +527,6 @@ public final class Frames {
 
     public boolean isSmallAndUncached(@PfnNo int pfn) {
         return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
-    }
-
-    /** Like {@code FrameWord.isEasyToSwapOut}, and the page is not pinned. */
-    public boolean isEasyToSwapOut(@PfnNo int pfn) {
-        return FrameWord.isEasyToSwapOut(words[pfn]) && pincount.get(pfn) == 0;
     }
 
     /** For an order-0 page. Returns whether its last reference is gone. */

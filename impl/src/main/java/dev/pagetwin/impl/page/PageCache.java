@@ -28,7 +28,7 @@ public final class PageCache {
 
     public PageCache(Geometry geometry) {
         entries = new int[geometry.offsets()];
-        index = new SparseIntArray(entries.length == 0 ? 0 : geometry.frames(), NO_OFFSET);
+        index = new SparseIntArray(entries.length == 0 ? 0 : geometry.frames(), NO_OFFSET, geometry.thresholds());
         Arrays.fill(entries, HOLE);
     }
 

@@ -3,6 +3,8 @@ package dev.pagetwin.impl.page;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.Arrays;
 import java.util.Objects;
@@ -12,13 +14,14 @@ import java.util.Objects;
  * a page, normally only that tag is stored. Any other page keeps all its tags in an object of a small slab allocator.
  */
 final class SlabTagMemory extends TagMemory {
-    private static final int CHUNK_BYTES = 1 << 20;
 
     private static final int LINK_BYTES = 4;
 
     private static final int NO_OBJECT = -1;
     private static final int TAG_VALUES = 16;
     private static final int TAG_MASK = TAG_VALUES - 1;
+
+    private final Thresholds thresholds;
 
     private final int granules;
 
@@ -42,6 +45,7 @@ final class SlabTagMemory extends TagMemory {
     private int firstFreeObject = NO_OBJECT;
 
     SlabTagMemory(Geometry geometry) {
+        thresholds = geometry.thresholds();
         granules = geometry.granules();
         tagBytes = geometry.tagBytes();
         frames = geometry.frames();
@@ -54,7 +58,7 @@ final class SlabTagMemory extends TagMemory {
             }
         }
         // Round down to a power of two, so that an object number splits into chunk and index by shifting and masking.
-        int objectsPerChunk = Integer.highestOneBit(Math.max(1, CHUNK_BYTES / tagBytes));
+        int objectsPerChunk = Integer.highestOneBit(Math.max(1, thresholds.of(Threshold.FRAME_TAG_CHUNK) / tagBytes));
         chunkShift = Integer.numberOfTrailingZeros(objectsPerChunk);
     }
 
@@ -188,7 +192,7 @@ final class SlabTagMemory extends TagMemory {
         }
         int object = objectCount++;
         int chunkIndex = object >> chunkShift;
-        if (chunkIndex == chunks.length) {
+        if (thresholds.reach(Threshold.FRAME_TAG_CHUNK, chunkIndex == chunks.length)) {
             byte[][] grown = new byte[chunkIndex + 1][0];
             System.arraycopy(chunks, 0, grown, 0, chunkIndex);
             int objectsPerChunk = 1 << chunkShift;

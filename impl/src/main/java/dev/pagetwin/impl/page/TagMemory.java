@@ -2,6 +2,8 @@ package dev.pagetwin.impl.page;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 
 /**
@@ -11,15 +13,16 @@ import dev.pagetwin.spec.id.PfnNo;
  * machine, which therefore stores only one number for most pages ({@code SlabTagMemory}).
  */
 public abstract class TagMemory {
-    /** A machine counts as large if its tags take more than this many bytes. */
-    public static final int MAX_FLAT_BYTES = 1 << 20;
 
     TagMemory() {}
 
     /** All tags of the new memory are 0. */
-    static TagMemory create(Geometry geometry, int maxFlatBytes) {
-        boolean isSmall = (long) geometry.frames() * geometry.tagBytes() <= maxFlatBytes;
-        return isSmall || !SlabTagMemory.supports(geometry) ? new FlatTagMemory(geometry) : new SlabTagMemory(geometry);
+    static TagMemory create(Geometry geometry) {
+        Thresholds thresholds = geometry.thresholds();
+        boolean isLarge = (long) geometry.frames() * geometry.tagBytes() > thresholds.of(Threshold.FLAT_TAGS);
+        return thresholds.reach(Threshold.FLAT_TAGS, isLarge && SlabTagMemory.supports(geometry))
+                ? new SlabTagMemory(geometry)
+                : new FlatTagMemory(geometry);
     }
 
     abstract int get(@PfnNo int pfn, int granule);

@@ -4,6 +4,7 @@ import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -39,9 +40,6 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 public final class SwapMap {
     private static final int COUNT_MASK = 0x3f;
 
-    /** {@code COUNT_CONTINUED}: the count is at least this, and the rest is in {@link #continuations}. */
-    private static final int CONTINUED = COUNT_MASK;
-
     private static final int HAS_CACHE = 0x40;
     private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
@@ -63,12 +61,16 @@ public final class SwapMap {
 
     private final int[] usedCounts;
 
+    /** {@code COUNT_CONTINUED}: the count is at least this, and the rest is in {@link #continuations}. */
+    private final int continued;
+
     private final IntIntHashMap continuations = new IntIntHashMap(0);
 
     private @Nullable FreeListener freeListener;
 
     public SwapMap(Geometry geometry) {
         this.geometry = geometry;
+        continued = geometry.thresholds().of(Threshold.SWAP_COUNT);
         deviceStates = new byte[geometry.devices()];
         slotCacheCounts = new int[geometry.devices()];
         Arrays.fill(deviceStates, (byte) SwapDeviceState.ON.ordinal());
@@ -149,7 +151,7 @@ public final class SwapMap {
 
     public int count(@SlotNo int slot) {
         int count = map[slot] & COUNT_MASK;
-        return count == CONTINUED ? count + continuations.get(slot) : count;
+        return count == continued ? count + continuations.get(slot) : count;
     }
 
     public boolean hasCache(@SlotNo int slot) {
@@ -163,7 +165,8 @@ public final class SwapMap {
 
     /** {@code swap_duplicate}: increments the swap count. */
     public void duplicate(@SlotNo int slot) {
-        if ((map[slot] & COUNT_MASK) == CONTINUED) {
+        if ((map[slot] & COUNT_MASK) == continued) {
+            geometry.thresholds().reach(Threshold.SWAP_COUNT, /* isAbove= */ true);
             continuations.addToValue(slot, 1);
         } else {
             setMapByte(slot, map[slot] + 1);
@@ -176,10 +179,11 @@ public final class SwapMap {
         if (count == 0) {
             return false;
         }
-        if (count <= CONTINUED) {
+        if (count <= continued) {
             setMapByte(slot, map[slot] - 1);
         } else if (continuations.addToValue(slot, -1) == 0) {
             continuations.removeKey(slot);
+            geometry.thresholds().reach(Threshold.SWAP_COUNT, /* isAbove= */ false);
         }
         return true;
     }
@@ -257,48 +261,6 @@ public final class SwapMap {
         data[slot] = (byte) value;
     }
 
-    // ---- bulk operations
-    // For speed, a caller changes many slots with an "Uncounted" method, which leaves the per-device counters alone.
-    // The caller then updates the counters once for all those slots.
-
-    /**
-     * Whether a single swap entry is the slot's only user: the swap count is 1, and {@code SWAP_HAS_CACHE} is clear.
-     */
-    public boolean hasOnlyOneSwapEntry(@SlotNo int slot) {
-        return map[slot] == 1;
-    }
-
-    /** Gives a free slot data and swap count 1. The caller must account for it with {@link #accountForAllocated}. */
-    public void allocateUncounted(@SlotNo int slot, int value) {
-        map[slot] = 1;
-        data[slot] = (byte) value;
-    }
-
-    public void accountForAllocated(int device, int count) {
-        usedCounts[device] += count;
-    }
-
-    /**
-     * Frees a slot for which {@link #hasOnlyOneSwapEntry} is true. If {@code toSlotCache}, the slot goes to the swap
-     * slot cache instead of becoming free. The caller must account for it with {@link #accountForFreed}.
-     */
-    public void freeUncounted(@SlotNo int slot, boolean toSlotCache) {
-        map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);
-        data[slot] = 0;
-        if (toSlotCache) {
-            inSlotCache[slot] = 1;
-        }
-    }
-
-    public void accountForFreed(int device, int count, boolean toSlotCache) {
-        if (toSlotCache) {
-            // A slot in the swap slot cache is not free yet, so it still counts as used.
-            slotCacheCounts[device] += count;
-        } else {
-            usedCounts[device] -= count;
-        }
-    }
-
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
@@ -308,7 +270,7 @@ public final class SwapMap {
         out.put(cache);
         out.put(deviceStates);
         for (int slot = 0; slot < map.length; slot++) {
-            if ((map[slot] & COUNT_MASK) == CONTINUED) {
+            if ((map[slot] & COUNT_MASK) == continued) {
                 out.putInt(continuations.get(slot));
             }
         }
@@ -324,7 +286,7 @@ public final class SwapMap {
             continuations.clear();
         }
         for (int slot = 0; slot < map.length; slot++) {
-            if ((map[slot] & COUNT_MASK) == CONTINUED) {
+            if ((map[slot] & COUNT_MASK) == continued) {
                 continuations.put(slot, in.getInt());
             }
         }

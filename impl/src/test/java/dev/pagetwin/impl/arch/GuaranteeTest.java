@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.id.PfnNo;
-import dev.pagetwin.spec.id.SlotNo;
 import org.junit.jupiter.api.Test;
 
 class GuaranteeTest {
@@ -12,22 +11,12 @@ class GuaranteeTest {
     void anOverrideRevokesTheGuarantee() {
         assertThat(Guarantee.of(new MteSwapTags()))
                 .doesNotContain(Guarantee.SET_IDLE)
-                .hasSize(10);
+                .hasSize(5);
         assertThat(Guarantee.of(new MteSwapTags() {
                     @Override
                     protected void initTags(@PfnNo int pfn) {}
-
-                    @Override
-                    public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
-                        return false;
-                    }
                 }))
                 .containsExactly(
-                        Guarantee.ZAP_IDLE,
-                        Guarantee.COPY_IDLE,
-                        Guarantee.MOVE_IDLE,
-                        Guarantee.UNMAP_IDLE,
-                        Guarantee.FREE_CLEARS_FLAGS,
-                        Guarantee.KNOWS_UNTAGGED_SLOTS);
+                        Guarantee.ZAP_IDLE, Guarantee.COPY_IDLE, Guarantee.MOVE_IDLE, Guarantee.FREE_CLEARS_FLAGS);
     }
 }

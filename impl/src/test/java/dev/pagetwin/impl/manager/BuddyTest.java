@@ -2,6 +2,7 @@ package dev.pagetwin.impl.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.impl.Geometry;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -12,10 +13,12 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 class BuddyTest {
+    private static final Geometry MACHINE = new Geometry(1, 1, 1, 1, 1);
+
     @Property(tries = 100)
     void takesARunExactlyIfAnAlignedOneIsFree(
             @ForAll @IntRange(max = 40) int start, @ForAll @IntRange(min = 1, max = 100) int size, @ForAll long seed) {
-        Buddy buddy = Buddy.of(start, start + size);
+        Buddy buddy = Buddy.of(start, start + size, MACHINE);
         BitSet free = new BitSet();
         free.set(start, start + size);
         Random random = new Random(seed);
@@ -51,7 +54,7 @@ class BuddyTest {
 
     @Test
     void aRunThatIsNotAcceptedGoesToTheTail() {
-        Buddy buddy = Buddy.of(0, 8);
+        Buddy buddy = Buddy.of(0, 8, MACHINE);
         buddy.take(3);
         List.of(4, 2, 0).forEach(buddy::free);
         List<Integer> offered = new ArrayList<>();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,7 @@ class FrameWordTest {
     private static final @PfnNo int PFN = Ids.pfn(0);
 
     private final Frames frames = new Frames(new Geometry(1, 1, 4, 8, 2, 0, 1));
-    private final FrameWords parts = new FrameWords(1);
+    private final FrameWords parts = new FrameWords(1, Thresholds.REAL);
     private final Random random = new Random(5);
 
     /** A random frame word, biased towards the flags of an ordinary page. */
@@ -41,7 +42,7 @@ class FrameWordTest {
             long word = word();
             boolean exposes = random.nextBoolean();
             frames.words()[PFN] = word;
-            if (FrameWord.canShare(word, FrameWord.requiredFlags(exposes, /* exclusive= */ false))) {
+            if (FrameWord.canShare(word, FrameWord.requiredFlags(exposes, /* exclusive= */ false), parts.highCounts)) {
                 assertThat(frames.large(PFN)).as("the folio is large").isFalse();
                 assertThat(!exposes || frames.tagged(PFN)).isTrue();
                 assertThat(frames.tryShareWithChild(PFN)).isTrue();
@@ -75,7 +76,7 @@ class FrameWordTest {
                 frames.release(PFN);
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.UNUSED);
                 sole++;
-            } else if (FrameWord.isMappedSeveralTimes(word)) {
+            } else if (FrameWord.isMappedSeveralTimes(word, parts.highCounts)) {
                 assertThat(frames.isSmallAndUncached(PFN))
                         .as("the folio is small and in no cache")
                         .isTrue();
@@ -87,34 +88,6 @@ class FrameWordTest {
         }
         assertThat(sole).isGreaterThan(CASES / 50);
         assertThat(shared).isGreaterThan(CASES / 20);
-    }
-
-    @Test
-    void packedMapMatchesFieldUpdates() {
-        for (int i = 0; i < 64; i++) {
-            boolean exclusive = (i & 1) != 0;
-            boolean dirty = (i & 2) != 0;
-            frames.words()[PFN] = FrameWord.UNUSED;
-            frames.allocate(PFN);
-            frames.addRmap(PFN);
-            frames.setAnonExclusive(PFN, exclusive);
-            frames.setDirty(PFN, dirty);
-            frames.setData(PFN, i >> 2);
-            long word = FrameWord.ofNewPage(exclusive, dirty, i >> 2);
-            assertThat(frames.words()[PFN]).isEqualTo(word);
-            assertThat(FrameWord.isExclusive(word)).isEqualTo(exclusive);
-            assertThat(FrameWord.data(word)).isEqualTo(i >> 2);
-            assertThat(FrameWord.isFree(word)).as("the page frame is free").isFalse();
-            assertThat(FrameWord.isTagged(word)).as("the page is tagged").isFalse();
-            frames.setTagged(PFN);
-            assertThat(frames.words()[PFN]).isEqualTo(FrameWord.withTagFlags(word));
-            assertThat(FrameWord.isTagged(FrameWord.withTagFlags(word)))
-                    .as("the page is tagged")
-                    .isTrue();
-        }
-        assertThat(FrameWord.isFree(FrameWord.UNUSED))
-                .as("the page frame is free")
-                .isTrue();
     }
 
     @Test

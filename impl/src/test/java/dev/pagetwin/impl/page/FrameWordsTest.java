@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -17,8 +18,8 @@ class FrameWordsTest {
     private static final int SLOT = 5;
     private static final int FLAGS = 6;
 
-    private FrameWords words = new FrameWords(FRAMES);
-    private FrameWords other = new FrameWords(FRAMES);
+    private FrameWords words = new FrameWords(FRAMES, Thresholds.REAL);
+    private FrameWords other = new FrameWords(FRAMES, Thresholds.REAL);
 
     /** Each part of each frame, as plain numbers. */
     private final int[][] plain = new int[FRAMES][FLAGS + 1];
@@ -95,7 +96,7 @@ class FrameWordsTest {
         } else {
             more = -1;
         }
-        boolean near = FrameWords.canIncrementCounts(words.words[at]);
+        boolean near = words.canIncrementCounts(words.words[at]);
         boolean fits =
                 Math.min(frame[REFERENCES], frame[MAPPINGS]) >= 0 && Math.max(frame[REFERENCES], frame[MAPPINGS]) < 254;
         assertThat(near).isEqualTo(fits);

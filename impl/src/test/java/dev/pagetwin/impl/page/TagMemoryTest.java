@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,8 +17,8 @@ class TagMemoryTest {
     @ValueSource(ints = {7, 8, 9, 64, 255, 256})
     void slabsBehaveLikeAFlatArray(int granules) {
         Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
-        TagMemory array = TagMemory.create(g, TagMemory.MAX_FLAT_BYTES);
-        TagMemory slab = TagMemory.create(g, 0);
+        TagMemory array = TagMemory.create(g);
+        TagMemory slab = TagMemory.create(g.with(Thresholds.TINIEST));
         Random random = new Random(granules);
         byte[] packed = new byte[g.tagBytes()];
         for (int step = 0; step < 20_000; step++) {
@@ -56,7 +57,7 @@ class TagMemoryTest {
                 assertThat(slab.malformed()).isEmpty();
             }
         }
-        TagMemory other = TagMemory.create(g, 0);
+        TagMemory other = TagMemory.create(g.with(Thresholds.TINIEST));
         other.load(new Snapshot.Reader(saved(array)));
         assertThat(saved(other)).isEqualTo(saved(array));
     }

@@ -58,6 +58,9 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
     /** The path of dynamic tag storage. It is enabled if, and only if, the bounds have regions of such storage. */
     public static final String STORAGE = "storage";
 
+    /** The family of the presets that exhaust the bulk calls. */
+    public static final String BULK = "bulk";
+
     /** The kernel paths that a preset must enable explicitly. */
     public static final Set<String> OPTIONAL_PATHS = Ops.KINDS.stream()
             .map(OpKind::codePath)
@@ -208,6 +211,11 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
     /** Whether the preset is small enough for an exhaustive search: a {@code tiny} preset, or a generated one. */
     public boolean isTiny() {
         return family().equals("tiny") || !features().isEmpty();
+    }
+
+    /** Whether a search also tries each bulk call on each range, in every state. */
+    public boolean triesBulkCalls() {
+        return family().equals(BULK);
     }
 
     // ---- how a disabled argument value is written

@@ -157,6 +157,7 @@ final class PresetTable {
             case "order" -> bounds.withOrder(Integer.parseInt(value));
             case "devices" -> bounds.withDevices(Integer.parseInt(value));
             case "cont" -> bounds.withCont(Integer.parseInt(value));
+            case "thresholds" -> bounds.withThresholds(Integer.parseInt(value));
             case "regions" ->
                 bounds.withRegions(
                         TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));

@@ -23,7 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
 
-    public static final List<Preset> HAND_WRITTEN = TABLE.presets();
+    /** Without the family bulk, whose few operations only set up states for the bulk calls. */
+    public static final List<Preset> HAND_WRITTEN =
+            TABLE.presets().stream().filter(preset -> !preset.triesBulkCalls()).toList();
 
     /** A holder class, so that these presets are generated only when they are needed. */
     private static final class ForRandomTests {
@@ -53,17 +55,18 @@ public final class Presets {
                 .toList();
     }
 
-    /** The presets whose results {@code model-checked.tsv} records: {@link #exhaustible}, and then the family wide. */
+    /** The presets whose results {@code model-checked.tsv} records: {@link #exhaustible}, and the families wide and bulk. */
     public static List<Preset> modelChecked() {
-        return Stream.concat(exhaustible().stream(), members(Widening.FAMILY).stream())
+        return Stream.of(exhaustible(), members(Widening.FAMILY), members(Preset.BULK))
+                .flatMap(List::stream)
                 .toList();
     }
 
     /** The names of generated families, features and hand-written presets, to suggest after a typing error. */
     public static List<String> names() {
-        List<String> names = new ArrayList<>(List.of("pairs", "triples", "core", Widening.FAMILY));
+        List<String> names = new ArrayList<>(List.of("pairs", "triples", "core", Widening.FAMILY, Preset.BULK));
         names.addAll(Features.NAMES);
-        HAND_WRITTEN.forEach(preset -> names.add(preset.name()));
+        TABLE.presets().forEach(preset -> names.add(preset.name()));
         return names;
     }
 
@@ -104,7 +107,7 @@ public final class Presets {
             Widening widening = Widening.in(name);
             return widening == null ? generated : widening.enlarge(generated);
         }
-        return HAND_WRITTEN.stream()
+        return TABLE.presets().stream()
                 .filter(preset -> preset.name().equals(name))
                 .findFirst()
                 .orElse(null);
@@ -145,7 +148,7 @@ public final class Presets {
             case Widening.FAMILY ->
                 TABLE.widenedNames().stream().map(Presets::get).toList();
             default ->
-                HAND_WRITTEN.stream()
+                TABLE.presets().stream()
                         .filter(preset -> preset.family().equals(family))
                         .toList();
         };

@@ -88,6 +88,7 @@ final class ModelCatalogs {
                 "                pages in swap, and wide-3mms-fork+zap three processes",
                 "Hand-written:",
                 family("tiny", "sizes and options that no feature has"),
+                family("bulk", "tiny thresholds, and each bulk call on each range in every state"),
                 family("small", "many operations at once, with most bounds at two"),
                 family("medium", "more processes, pages and slots, for random tests"),
                 family("large", "shared pages on an asynchronous device"),
@@ -101,6 +102,7 @@ final class ModelCatalogs {
         presets.addAll(Presets.presetOrFamily("triples"));
         presets.addAll(Presets.presetOrFamily("wide"));
         presets.addAll(Presets.HAND_WRITTEN);
+        presets.addAll(Presets.members(Preset.BULK));
         return new Catalog(lines, presets.stream().map(PresetEntryJson::of).toList());
     }
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
@@ -54,7 +55,9 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
      */
     public static ImplementationChains ofOtherDesigns() {
         List<Tuple2<Integer, LockstepChains>> designs = new ArrayList<>(List.of(
-                Tuple.of(2, equalToSpec(StoreDesign.SPILLED)),
+                Tuple.of(1, equalToSpec(StoreDesign.SPILLED)),
+                // Only with room for several pages in memory do they queue.
+                Tuple.of(3, equalToSpec(SuiteDesigns.load(MteSpilled.class, "(4)"))),
                 Tuple.of(2, equalToSpec(ContpteDesign.MERGED)),
                 Tuple.of(1, equalToSpec(ContpteDesign.BBML3)),
                 Tuple.of(1, equalToSpec(ContpteDesign.PER_PAGE)),

@@ -105,7 +105,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     boolean isBuiltIn;
 
-    /** Whether some chains begin with an {@code Opening}, and try each rejected step. */
+    /** Whether some chains begin with an {@code Opening}, have tiny thresholds, and try each rejected step. */
     boolean usesOpenings;
 
     /** Whether each chain begins with the steps of a seeded bug's counterexample. */

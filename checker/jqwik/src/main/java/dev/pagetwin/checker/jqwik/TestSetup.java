@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.RejectionRanks;
-import dev.pagetwin.checker.model.random.suite.SizeThresholdScripts;
+import dev.pagetwin.checker.model.random.generate.ThresholdOpenings;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
@@ -21,7 +21,6 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -46,8 +45,7 @@ record TestSetup(LockstepChains settings) {
      */
     private static final int PERCENT_WIDE = 40;
 
-    private static final int PERCENT_OPENINGS = 15;
-    private static final int OPENINGS_PER_LARGE_MACHINE = 10;
+    private static final int PERCENT_OPENINGS = 20;
 
     /** More actions would only lead away from the rare state. */
     private static final int MAX_ACTIONS_IN_RARE_STATE = 20;
@@ -55,10 +53,9 @@ record TestSetup(LockstepChains settings) {
     /** A sweep takes more steps than the rest of its chain. */
     private static final int CHAINS_PER_SWEEP_OF_REJECTIONS = 4;
 
-    /** On a large machine, each step compares much state. */
-    private static final int MAX_ACTIONS_ON_LARGE_MACHINE = 25;
+    private static final int MAX_ACTIONS_AFTER_OPENING = 40;
 
-    /** To list every step on a large machine takes too long, so single steps after an opening keep to so many pages. */
+    /** To list every step of the machine takes too long, so single steps after an opening keep to so many pages. */
     private static final int VAS_OF_STEPS_AFTER_OPENING = 4;
 
     // The weights of the optional actions, relative to the weights in MmActions.chains.
@@ -185,6 +182,10 @@ record TestSetup(LockstepChains settings) {
             Preset preset = presets.next(random).value();
             boolean isWide = drawIsWide(preset, random);
             Preset variant = drawVariant(preset, isWide, random);
+            if (settings.usesOpenings) {
+                variant =
+                        variant.withBounds(variant.bounds().withThresholds(random.nextInt(Bounds.MAX_THRESHOLDS + 1)));
+            }
             return chainsOn(variant, isWide, actionsFor(preset, variant), MmActions.MAX_ACTIONS, _ -> {});
         }
 
@@ -200,24 +201,21 @@ record TestSetup(LockstepChains settings) {
         }
 
         private static Opening anyOpening(RandomNumbers random) {
-            if (random.oneIn(OPENINGS_PER_LARGE_MACHINE)) {
-                return SizeThresholdScripts.anyOpening(random);
-            }
-            return random.nextBoolean() ? Opening.movedFolio(random) : Opening.scatteredPages(random);
+            return random.oneIn(4) ? Opening.movedFolio(random) : ThresholdOpenings.any(random);
         }
 
         private Arbitrary<LockstepChain> chainsAfter(Opening opening) {
             Preset variant = DesignPresets.withProfileOfDesign(opening.preset(), settings.design);
             Bounds bounds = variant.bounds();
-            Bounds ofSteps = ModelSize.isLarge(bounds)
-                    ? Opening.SCATTERED.withPages(/* pages= */ 2).withSizes(/* mms= */ 2, /* vas= */ 2, /* slots= */ 1)
-                    : bounds.withSizes(bounds.mms(), VAS_OF_STEPS_AFTER_OPENING, bounds.slots());
-            // To draw a range, RangeActions looks at every address.
-            boolean isWide = bounds.vas() < Va.MAX;
+            Bounds ofSteps = bounds.withSizes(/* mms= */ 2, VAS_OF_STEPS_AFTER_OPENING, bounds.slots())
+                    .withGranules(1);
             MmActions actions = actionsFor(variant.withBounds(ofSteps), variant);
-            int maxActions = ModelSize.isLarge(bounds) ? MAX_ACTIONS_ON_LARGE_MACHINE : MmActions.MAX_ACTIONS;
             return chainsOn(
-                    variant, isWide, actions, maxActions, twin -> opening.ops().forEach(new LiveRun(twin)::take));
+                    variant,
+                    /* isWide= */ true,
+                    actions,
+                    MAX_ACTIONS_AFTER_OPENING,
+                    twin -> opening.ops().forEach(new LiveRun(twin)::take));
         }
 
         /** Half of these chains leave out the last steps, so that their actions race with an unfinished call. */

@@ -3,10 +3,13 @@ package dev.pagetwin.checker.jqwik;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.model.coverage.ThresholdReach;
 import dev.pagetwin.checker.model.design.StoreDesign;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.Thresholds;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.bulk.FastLoop;
 import dev.pagetwin.spec.op.Op;
@@ -20,8 +23,6 @@ import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.state.ActionChain;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The chains of {@link ImplementationTest} run the fast loops, and notice a hook that one of those leaves out. */
 class ImplementationChainsTest {
@@ -30,65 +31,34 @@ class ImplementationChainsTest {
 
     private static final int FEW_TRIES = 100;
 
-    private enum Hook {
-        SAVE,
-        RESTORE,
-        INVALIDATE
-    }
-
     /**
-     * The reference, as if one method of {@code impl.bulk} did not call one hook. It keeps the reference's fast loops.
+     * The reference, as if one method of {@code impl.bulk} did not invalidate. It keeps the reference's fast loops.
      */
     private static final class SkippedHook extends MteSwapTags {
         private final String loop;
-        private final Hook skipped;
 
-        SkippedHook(String loop, Hook skipped) {
+        SkippedHook(String loop) {
             this.loop = loop;
-            this.skipped = skipped;
         }
 
-        private boolean skips(Hook hook) {
-            return hook == skipped
-                    && StackWalker.getInstance()
-                            .walk(frames -> frames.anyMatch(
-                                    frame -> frame.getMethodName().equals(loop)));
-        }
-
-        @Override
-        @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
-        public boolean prepareToSwap(int pfn, int slot) {
-            return skips(Hook.SAVE) || super.prepareToSwap(pfn, slot);
+        private boolean isInLoop() {
+            return StackWalker.getInstance()
+                    .walk(frames ->
+                            frames.anyMatch(frame -> frame.getMethodName().equals(loop)));
         }
 
         @Override
-        @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
-        public void swapRestore(int slot, int pfn) {
-            if (!skips(Hook.RESTORE)) {
-                super.swapRestore(slot, pfn);
-            }
-        }
-
-        @Override
-        @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
         public void swapInvalidatePage(int slot) {
-            if (!skips(Hook.INVALIDATE)) {
+            if (!isInLoop()) {
                 super.swapInvalidatePage(slot);
             }
         }
     }
 
-    @ParameterizedTest
+    @Test
     @Tag("slow")
-    @CsvSource({
-        "writeAndFree, SAVE",
-        "swapInOne, RESTORE",
-        "swapInOne, INVALIDATE",
-        "swapInShared, RESTORE",
-        "zapOne, INVALIDATE"
-    })
-    void aHookThatALoopLeavesOutFailsAChain(String loop, Hook hook) {
-        Design broken = new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, _ -> new SkippedHook(loop, hook));
+    void aHookThatALoopLeavesOutFailsAChain() {
+        Design broken = new StoreDesign("skipped-hook", /* canSaveAtUnmap= */ false, _ -> new SkippedHook("zapOne"));
         assertThatThrownBy(() -> run(LockstepChains.ofBuiltIn(broken).strict(), TRIES))
                 .isInstanceOf(DivergenceError.class);
     }
@@ -97,7 +67,7 @@ class ImplementationChainsTest {
     @Test
     @Tag("slow")
     void theSameDesignPassesIfNoLoopLeavesOutAHook() {
-        Design whole = new StoreDesign("whole", /* canSaveAtUnmap= */ false, _ -> new SkippedHook("none", Hook.SAVE));
+        Design whole = new StoreDesign("whole", /* canSaveAtUnmap= */ false, _ -> new SkippedHook("none"));
         assertThat(run(LockstepChains.ofBuiltIn(whole).strict(), FEW_TRIES)).hasSize(FEW_TRIES);
     }
 
@@ -108,6 +78,20 @@ class ImplementationChainsTest {
         assertThat(FastLoop.values())
                 .allMatch(loop ->
                         twins.stream().anyMatch(twin -> twin.implementation().batchedPtes(loop) > 0));
+    }
+
+    @Test
+    @Tag("slow")
+    void theChainsCrossEachThresholdOutsideTheManager() {
+        LockstepChains spilling = LockstepChains.ofBuiltIn(SuiteDesigns.load(MteSpilled.class, "(4)"))
+                .strict();
+        spilling.usesOpenings = true;
+        ThresholdReach reach = new ThresholdReach();
+        Thresholds.observedBy(reach).run(() -> {
+            run(ImplementationChains.ofReference(), 2 * FEW_TRIES);
+            run(spilling, 2 * FEW_TRIES);
+        });
+        assertThat(reach.neverReached()).allMatch(side -> side.matches("(buddy|byte|dontneed) .*"));
     }
 
     /** A bulk call would take steps that the user has ruled out. */

@@ -74,7 +74,7 @@ class ReferenceSearchTest {
         search(SuitePart.HOOK_CALLS, seed);
     }
 
-    /** The fast loops at their edges, and bulk calls with shmem, contpte and tag storage. */
+    /** Bulk calls among single steps, also with shmem, contpte and tag storage. */
     @Property
     void bulkCalls(@ForAll("anySeed") long seed) {
         search(SuitePart.BULK_CALLS, seed);
@@ -92,10 +92,28 @@ class ReferenceSearchTest {
         search(SuitePart.SNAPSHOTS, seed);
     }
 
-    /** The forms that data structures take on large machines. */
+    /** Each size at which a structure changes its form, crossed within a few steps. */
     @Property
-    void sizeThresholds(@ForAll("anySeed") long seed) {
-        search(SuitePart.SIZE_THRESHOLDS, seed);
+    void tinyThresholds(@ForAll("anySeed") long seed) {
+        search(SuitePart.TINY_THRESHOLDS, seed);
+    }
+
+    /** The same, with saved tags that spill to a file. */
+    @Property
+    void spilledTags(@ForAll("anySeed") long seed) {
+        search(SuitePart.SPILLED_TAGS, seed);
+    }
+
+    /** Each bulk call on each range, in every state of some tiny machines. */
+    @Property
+    void bulkSearch(@ForAll("anySeed") long seed) {
+        search(SuitePart.BULK_SEARCH, seed);
+    }
+
+    /** A few of those sizes with their real values. */
+    @Property
+    void realThresholds(@ForAll("anySeed") long seed) {
+        search(SuitePart.REAL_THRESHOLDS, seed);
     }
 
     /** The implementation also models buggy designs, and must show their bugs and the harm as recorded. */

@@ -42,7 +42,7 @@ public enum Ability {
             case MemoryCall.PageOut _ -> this == PAGEOUT;
             case MemoryCall.Fork _, MemoryCall.Exit _ -> this == FORK;
             case MemoryCall.Swapon _, MemoryCall.Swapoff _ -> this == SWAP;
-            case MemoryCall.Munmap _, MemoryCall.Access _ -> false;
+            case MemoryCall.Munmap _, MemoryCall.Access _, MemoryCall.ByDevice _ -> false;
         };
     }
 

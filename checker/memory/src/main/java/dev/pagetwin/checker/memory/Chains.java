@@ -1,19 +1,45 @@
 package dev.pagetwin.checker.memory;
 
 import dev.pagetwin.checker.memory.MemoryCall.Unit;
+import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.sessions.JqwikSession;
 
 /**
  * The generator. The kinds of chain take turns, so that each size is reached with every seed, and the costly kinds have
- * a fixed share. Outside a property it needs a {@code JqwikSession}.
+ * a fixed share. Outside a property it needs a {@link #inSession session}.
  */
 public final class Chains {
     private static final int TURNS = 16;
 
     private Chains() {}
+
+    /** The first chains of {@link #all} with a seed, for a caller that is no property. */
+    public static List<Chain> draw(int count, long seed) {
+        Random random = new Random(seed);
+        return inSession(() -> {
+            RandomGenerator<Chain> generator = all().generator(count);
+            return Stream.generate(() -> generator.next(random).value())
+                    .limit(count)
+                    .toList();
+        });
+    }
+
+    /** Runs work that uses jqwik's generators, as {@link CallShrinker#shrink} does, outside a property. */
+    public static <T> T inSession(Supplier<T> work) {
+        JqwikSession.start();
+        try {
+            return work.get();
+        } finally {
+            JqwikSession.finish();
+        }
+    }
 
     /** Each generator of this begins with the first turn. */
     public static Arbitrary<Chain> all() {

@@ -122,6 +122,9 @@ public final class JavaStatements {
         boolean needsArray = call instanceof Read || call instanceof Write;
         boolean isExtended = Ability.EXTENDED.stream().anyMatch(ability -> ability.isNeededBy(call));
         String receiver = isExtended ? "((ExtendedMemory) memory)." : "memory.";
+        if (call instanceof MemoryCall.ByDevice) {
+            receiver = "((Devices) memory).";
+        }
         Template start =
                 new Template(needsArray ? "MemoryContract." + call.name() + "(memory, " : receiver + call.name() + "(");
         Template where = switch (call) {
@@ -139,6 +142,7 @@ public final class JavaStatements {
         Template rest = switch (call) {
             case Mmap mmap -> new Template(", Prot." + mmap.prot() + ", " + mmap.tagged() + flagsOf(mmap));
             case Advise advise -> new Template(", ExtendedMemory.ForkAdvice." + advise.advice());
+            case MemoryCall.ByDevice device -> new Template(", Devices.Action." + device.action());
             case Mprotect mprotect -> new Template(", Prot." + mprotect.prot() + ", " + mprotect.tagged());
             case Mremap mremap -> new Template(", %s, %s", mremap.to(), mremap.newPages());
             case Store store -> new Template(", (byte) %s", store.value());

@@ -83,6 +83,9 @@ public sealed interface MemoryCall {
 
     record PageOut(Range range) implements OnRange {}
 
+    /** Only a memory with {@link Devices} notices it. */
+    record ByDevice(Range range, Devices.Action action) implements OnRange {}
+
     record Fork(int pid, int child) implements MemoryCall {}
 
     record Exit(int pid) implements MemoryCall {}
@@ -256,6 +259,11 @@ public sealed interface MemoryCall {
                 }
                 case DontNeed(Range r) -> memory.dontNeed(r.pid, r.page, r.pages);
                 case PageOut(Range r) -> memory.pageOut(r.pid, r.page, r.pages);
+                case ByDevice(Range r, Devices.Action action) -> {
+                    if (memory instanceof Devices devices) {
+                        devices.act(r.pid, r.page, r.pages, action);
+                    }
+                }
                 case Fork(int pid, int child) -> memory.fork(pid, child);
                 case Exit(int pid) -> memory.exit(pid);
                 case Swapon() -> memory.swapon();
@@ -289,6 +297,7 @@ public sealed interface MemoryCall {
             case Advise _ -> "advise";
             case DontNeed _ -> "dontNeed";
             case PageOut _ -> "pageOut";
+            case ByDevice _ -> "act";
             case Fork _ -> "fork";
             case Exit _ -> "exit";
             case Swapon _ -> "swapon";
@@ -324,6 +333,7 @@ public sealed interface MemoryCall {
             case Advise(Range range, ForkAdvice advice) -> new Advise(ranges.apply(range), advice);
             case DontNeed(Range range) -> new DontNeed(ranges.apply(range));
             case PageOut(Range range) -> new PageOut(ranges.apply(range));
+            case ByDevice(Range range, Devices.Action action) -> new ByDevice(ranges.apply(range), action);
             case Fork(int pid, int child) -> new Fork(pids.applyAsInt(pid), pids.applyAsInt(child));
             case Exit(int pid) -> new Exit(pids.applyAsInt(pid));
             case Swapon(), Swapoff() -> this;

@@ -44,7 +44,6 @@ public abstract class Mte implements ArchHooks {
     }
 
     @Override
-    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     public void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
         if (zeroTags) {
             initTags(pfn);
@@ -67,7 +66,6 @@ public abstract class Mte implements ArchHooks {
 
     /** Zeroes the tags, unless {@code PG_mte_lock} is already taken. The caller sets {@code PG_mte_tagged} later. */
     @Override
-    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     public void clearTags(@PfnNo int pfn) {
         if (env().tryTagLock(pfn)) {
             env().zeroTags(pfn);
@@ -78,7 +76,7 @@ public abstract class Mte implements ArchHooks {
      * {@code mte_sync_tags}: gives an untagged page zero tags, and sets {@code PG_mte_tagged}. If core mm has called
      * {@link #clearTags} for the page before, the tags are not zeroed again.
      */
-    @Guarantee.By({Guarantee.SET_INITS_TAGS, Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
+    @Guarantee.By(Guarantee.SET_INITS_TAGS)
     protected void initTags(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
             clearTags(pfn);

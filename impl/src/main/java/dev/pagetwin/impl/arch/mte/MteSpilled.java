@@ -1,6 +1,7 @@
 package dev.pagetwin.impl.arch.mte;
 
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import dev.pagetwin.spec.id.PfnNo;
@@ -18,9 +19,8 @@ import java.util.function.Consumer;
  * slots, with {@link #endPrefetches}, and releases the tags of those that have lost the flag.
  */
 public class MteSpilled extends MteSwapTags {
-    private static final int MIN_READS_BETWEEN_SCANS = 8;
 
-    private int readsLeft = MIN_READS_BETWEEN_SCANS;
+    private int readsSinceScan;
 
     private int keptAtLastScan;
 
@@ -36,8 +36,8 @@ public class MteSpilled extends MteSwapTags {
 
     @Override
     public void swapSlotRead(@SlotNo int slot) {
-        readsLeft--;
-        if (readsLeft == 0) {
+        readsSinceScan++;
+        if (env().geometry().thresholds().reach(Threshold.PREFETCH_SCAN, readsSinceScan == readsBetweenScans())) {
             releaseUnneededPrefetches();
         }
         prefetchTags(slot);
@@ -45,7 +45,11 @@ public class MteSpilled extends MteSwapTags {
 
     private void releaseUnneededPrefetches() {
         keptAtLastScan = endPrefetches();
-        readsLeft = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
+        readsSinceScan = 0;
+    }
+
+    private int readsBetweenScans() {
+        return env().geometry().thresholds().of(Threshold.PREFETCH_SCAN) + keptAtLastScan;
     }
 
     /**
@@ -58,11 +62,10 @@ public class MteSpilled extends MteSwapTags {
         // With every key declared needed, this call releases nothing and only counts.
         int prefetched = hasStore() ? tagStore().endPrefetches(/* needed= */ _ -> true) : 0;
         // Each read since the last scan has prefetched at most one more slot.
-        int maxReadsSinceScan = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
-        if (prefetched > keptAtLastScan + maxReadsSinceScan) {
+        if (prefetched > keptAtLastScan + readsBetweenScans()) {
             report.accept("prefetched tags that no swap-in needs");
         }
-        if (readsLeft <= 0 || readsLeft > maxReadsSinceScan) {
+        if (readsSinceScan < 0 || readsSinceScan >= readsBetweenScans()) {
             report.accept("prefetched tags, whose next scan is not due in time");
         }
     }

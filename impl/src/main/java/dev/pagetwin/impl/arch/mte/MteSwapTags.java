@@ -1,10 +1,7 @@
 package dev.pagetwin.impl.arch.mte;
 
-import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.arch.Scratch;
-import dev.pagetwin.impl.arch.UntaggedSlots;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import dev.pagetwin.impl.page.NibbleTags;
@@ -35,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>This is the default implementation of the architecture's hooks. Subclasses choose another {@link SavedTagStore},
  * or override a few methods, often to plant a bug.
  */
-public class MteSwapTags extends Mte implements UntaggedSlots {
+public class MteSwapTags extends Mte {
     /** A slot's key in the store has the swap device in bits 58 to 63, and the offset on that device below. */
     private static final int DEVICE_SHIFT = 58;
 
@@ -79,6 +76,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     private SavedTagStore createStoreAndBuffers() {
         int tagBytes = env().geometry().tagBytes();
         SavedTagStore created = storeFactory.apply(tagBytes);
+        created.use(env().geometry().thresholds());
         restoreBuffer = new byte[tagBytes];
         saveBuffer = new byte[tagBytes];
         tagStore = created;
@@ -87,11 +85,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     // ---- keys
 
-    /**
-     * The slot's {@code swp_entry_t}, which is unique across swap devices. The guarantee lets loops skip the slots that
-     * {@link #untaggedSlots} counts. That count depends on this method, to give consecutive slots consecutive keys.
-     */
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
+    /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
     protected long key(@SlotNo int slot) {
         long device = env().geometry().swapDeviceOf(slot);
         return (device << DEVICE_SHIFT) | env().geometry().offsetOnDevice(slot);
@@ -109,7 +103,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     // ---- save
 
     @Override
-    @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         // An untagged page has nothing to save, which counts as success.
         return !env().tagged(pfn) || saveTags(pfn, slot);
@@ -151,7 +144,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     // ---- restore
 
     @Override
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         if (tagStore().get(key(slot), restoreBuffer)) {
             restoreTags(slot, pfn, restoreBuffer);
@@ -190,7 +182,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     // ---- invalidate
 
     @Override
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapInvalidatePage(@SlotNo int slot) {
         freeTags(slot);
     }
@@ -214,19 +205,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     // ---- queries
-
-    /**
-     * Counts the consecutive slots without saved tags, from {@code slot} on. Stops at the end of the swap device, since
-     * keys are not consecutive across devices.
-     */
-    @Override
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
-    public int untaggedSlots(@SlotNo int slot) {
-        Geometry geometry = env().geometry();
-        int slotsLeftOnDevice = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
-        int consecutiveKeysWithoutTags = tagStore().countAbsentFrom(key(slot));
-        return Math.min(slotsLeftOnDevice, consecutiveKeysWithoutTags);
-    }
 
     /**
      * The slot's saved tags, or null. The next call overwrites the returned array. May sleep if the store is

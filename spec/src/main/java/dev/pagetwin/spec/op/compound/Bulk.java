@@ -17,9 +17,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that do a whole call on many pages at once. They specify the implementation's optimised loops. Each record
- * stands for an uninterrupted sequence of ordinary operations, and so adds no behaviour. Exhaustive searches try only
- * the ordinary operations.
+ * Steps that do a whole call on many pages at once. Some specify the implementation's optimised loops. Each record
+ * stands for an uninterrupted sequence of ordinary operations, and so adds no behaviour. So an exhaustive search
+ * gets to each of its states by the ordinary operations.
  *
  * <p>Unless a record says otherwise, the sequence ends at the first operation that fails or is rejected, and has that
  * operation's result. The earlier operations keep their effect.

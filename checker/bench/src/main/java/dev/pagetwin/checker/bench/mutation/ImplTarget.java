@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.manager.Manager;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -36,7 +37,8 @@ class ImplTarget implements MutationTarget {
     @Override
     public List<Group> groups() {
         List<Group> groups = new ArrayList<>();
-        for (SuitePart part : SuitePart.values()) {
+        // A whole search is too long a test for each mutant.
+        for (SuitePart part : EnumSet.complementOf(EnumSet.of(SuitePart.BULK_SEARCH))) {
             groups.add(randomRunsOf(part));
         }
         groups.add(seededBugReplays());

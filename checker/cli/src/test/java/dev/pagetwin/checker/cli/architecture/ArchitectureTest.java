@@ -101,6 +101,7 @@ class ArchitectureTest extends ArchitectureRules {
                         "dev.pagetwin.spec.memory",
                         "net.jqwik.api",
                         "net.jqwik.api.arbitraries",
+                        "net.jqwik.api.sessions",
                         "org.checkerframework..",
                         "java..")
                 .check(CLASSES);
@@ -153,6 +154,7 @@ class ArchitectureTest extends ArchitectureRules {
                 "random",
                 "script",
                 "explain",
+                "manager",
                 "verdict",
                 "report",
                 "check");

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
 import dev.pagetwin.impl.manager.Config;
@@ -40,7 +41,8 @@ class HeadlineBugsTest {
         };
         for (int seed = 1; seed <= SEEDS; seed++) {
             Jqwik.Result result = Contracts.run(
-                    () -> new Manager(CONFIG, new MteSlab(), AllocationPolicy.STORAGE_FIRST, paths, Steps::new),
+                    () -> new Manager(
+                            CONFIG, new MteSlab(), AllocationPolicy.STORAGE_FIRST, paths, Steps::new, Thresholds.REAL),
                     seed,
                     /* chains= */ 1000,
                     temp);

@@ -1,96 +1,131 @@
 package dev.pagetwin.checker.jqwik.memory;
 
-import dev.pagetwin.impl.arch.mte.MteCompressed;
+import dev.pagetwin.checker.memory.Chain;
+import dev.pagetwin.checker.memory.Chains;
+import dev.pagetwin.checker.memory.Devices;
+import dev.pagetwin.checker.model.manager.ManagerMachine;
 import dev.pagetwin.impl.manager.Config;
-import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.spec.memory.Memory;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
 import net.jqwik.api.Group;
 import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
 
-/** The manager on ten small machines. It saves tags in a slab unless a test names another store. */
-@PropertyDefaults(tries = 50)
+/** The manager on each of its small machines. In most chains, devices pin pages and take frames of CMA. */
+@PropertyDefaults(tries = 40)
 class ManagerPropertyTest {
     static final Config SMALL = Config.ofFrames(16).withProcesses(4, 64).withSwap(128);
-    static final Config WITH_ALL = SMALL.withLargeFolios(2, 4).withLentTagStorage(4, 1);
 
-    @Group
-    class SmallPages implements MemoryContract {
+    abstract static class OnMachine implements MemoryContract {
+        private final ManagerMachine machine;
+
+        OnMachine(ManagerMachine machine) {
+            this.machine = machine;
+        }
+
         @Override
         public Memory boot() {
-            return new Manager(SMALL);
+            return machine.boot();
+        }
+
+        @Override
+        @Provide
+        public Arbitrary<Chain> memoryChains() {
+            return Combinators.combine(Chains.all(), Arbitraries.longs())
+                    .as((chain, seed) -> seed % 3 == 0 ? chain : Devices.addTo(chain, seed));
         }
     }
 
     @Group
-    class FolioOfOneBlock implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(SMALL.withLargeFolios(2, 4));
+    class SmallPages extends OnMachine {
+        SmallPages() {
+            super(ManagerMachine.SMALL_PAGES);
         }
     }
 
     @Group
-    class FolioOfTwoBlocks implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(
-                    Config.ofFrames(32).withProcesses(4, 64).withSwap(256).withLargeFolios(3, 4));
+    class AllTogether extends OnMachine {
+        AllTogether() {
+            super(ManagerMachine.ALL_TOGETHER);
         }
     }
 
     @Group
-    class StorageBlocksOfOneFrame implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(SMALL.withLentTagStorage(4, 1));
+    class FolioOfOneBlock extends OnMachine {
+        FolioOfOneBlock() {
+            super(ManagerMachine.FOLIO_OF_ONE_BLOCK);
         }
     }
 
     @Group
-    class StorageBlocksOfTwoFrames implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(SMALL.withLentTagStorage(2, 2));
+    class FolioOfTwoBlocks extends OnMachine {
+        FolioOfTwoBlocks() {
+            super(ManagerMachine.FOLIO_OF_TWO_BLOCKS);
         }
     }
 
     @Group
-    class AllTogether implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(WITH_ALL);
+    class StorageBlocksOfTwoFrames extends OnMachine {
+        StorageBlocksOfTwoFrames() {
+            super(ManagerMachine.STORAGE_BLOCKS_OF_TWO_FRAMES);
         }
     }
 
     @Group
-    class LittleRam implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(Config.ofFrames(3).withProcesses(4, 64).withSwap(128));
+    class LittleRam extends OnMachine {
+        LittleRam() {
+            super(ManagerMachine.LITTLE_RAM);
         }
     }
 
     @Group
-    class LittleSwap implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(WITH_ALL.withSwap(8));
+    class LittleSwap extends OnMachine {
+        LittleSwap() {
+            super(ManagerMachine.LITTLE_SWAP);
         }
     }
 
     @Group
-    class NoSwap implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(WITH_ALL.withSwap(0));
+    class NoSwap extends OnMachine {
+        NoSwap() {
+            super(ManagerMachine.NO_SWAP);
         }
     }
 
     @Group
-    class CompressedTags implements MemoryContract {
-        @Override
-        public Memory boot() {
-            return new Manager(WITH_ALL, new MteCompressed());
+    class CompressedTags extends OnMachine {
+        CompressedTags() {
+            super(ManagerMachine.COMPRESSED_TAGS);
+        }
+    }
+
+    @Group
+    class StorageAsCma extends OnMachine {
+        StorageAsCma() {
+            super(ManagerMachine.STORAGE_AS_CMA);
+        }
+    }
+
+    @Group
+    class StorageClaimedWhenTagged extends OnMachine {
+        StorageClaimedWhenTagged() {
+            super(ManagerMachine.STORAGE_CLAIMED_WHEN_TAGGED);
+        }
+    }
+
+    @Group
+    class StorageClaimedAtBoot extends OnMachine {
+        StorageClaimedAtBoot() {
+            super(ManagerMachine.STORAGE_CLAIMED_AT_BOOT);
+        }
+    }
+
+    @Group
+    class RealThresholds extends OnMachine {
+        RealThresholds() {
+            super(ManagerMachine.REAL_THRESHOLDS);
         }
     }
 }

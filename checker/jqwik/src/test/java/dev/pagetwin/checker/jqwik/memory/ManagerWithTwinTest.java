@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.TwinSteps;
 import dev.pagetwin.checker.model.twin.TwinSteps.Diverged;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
 import dev.pagetwin.impl.manager.Config;
@@ -33,8 +34,13 @@ class ManagerWithTwinTest {
     private static final Config TINY = Config.ofFrames(8).withProcesses(3, 32).withSwap(32);
 
     private static Memory withTwin(Config config) {
-        Memory manager =
-                new Manager(config, new MteSlab(), AllocationPolicy.STORAGE_FIRST, Paths.REFERENCE, TwinSteps::new);
+        Memory manager = new Manager(
+                config,
+                new MteSlab(),
+                AllocationPolicy.STORAGE_FIRST,
+                Paths.REFERENCE,
+                TwinSteps::new,
+                Thresholds.TINIEST);
         return (Memory) Proxy.newProxyInstance(
                 Memory.class.getClassLoader(), new Class<?>[] {Memory.class}, (_, method, arguments) -> {
                     try {
@@ -65,7 +71,8 @@ class ManagerWithTwinTest {
     @Example
     void aDivergenceIsAnOrdinaryCounterexample() throws CexException {
         Reference bug = (Reference) SeededBugs.named("unuse-forgets-restore").design();
-        Memory memory = new Manager(TINY, new MteSlab(), AllocationPolicy.STORAGE_FIRST, bug.paths(), TwinSteps::new);
+        Memory memory = new Manager(
+                TINY, new MteSlab(), AllocationPolicy.STORAGE_FIRST, bug.paths(), TwinSteps::new, Thresholds.TINIEST);
         memory.mmap(0, 0, 1, Prot.RW, /* tagged= */ true);
         memory.stg(0, Memory.pointer(0, 0, 7));
         memory.pageOut(0, 0, 1);

@@ -85,6 +85,7 @@ final class CCalls {
                         Bytes.newLength(mremap).asLength(),
                         Bytes.target(mremap).asAddress());
             case DontNeed dontNeed -> onRange("madvise", dontNeed, "MADV_DONTNEED");
+            case MemoryCall.ByDevice _ -> throw new IllegalArgumentException("a kernel's chain has no device");
             case PageOut pageOut -> onRange("madvise", pageOut, "PAGEOUT");
             case Advise advise -> onRange("madvise", advise, "MADV_" + advise.advice());
             case Fork fork -> "fork(" + fork.child() + ")";

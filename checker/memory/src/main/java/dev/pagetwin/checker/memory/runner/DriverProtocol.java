@@ -90,6 +90,7 @@ final class DriverProtocol {
                         Bytes.target(mremap).in(pageSize),
                         bitOf(mremap.mayMove()));
             case DontNeed dontNeed -> onRange('D', dontNeed, 0, 0, 0);
+            case MemoryCall.ByDevice _ -> throw new IllegalArgumentException("a kernel's chain has no device");
             case PageOut pageOut -> onRange('O', pageOut, 0, 0, 0);
             case Advise advise -> onRange('A', advise, advise.advice().ordinal(), 0, 0);
             case Fork(int pid, int child) -> line('F', pid, child);

@@ -31,6 +31,7 @@ public final class BoundsReader {
             "order",
             "devices",
             "cont",
+            "thresholds",
             "ratio",
             "regions");
 
@@ -61,13 +62,15 @@ public final class BoundsReader {
             int offsets,
             int order,
             int devices,
-            int cont) {
+            int cont,
+            int thresholds) {
         Bounds toBounds(Profile profile) {
             return new Bounds(mms, vas, pages, slots, granules, tags, data, profile)
                     .withOffsets(offsets)
                     .withOrder(order)
                     .withDevices(devices)
-                    .withCont(cont);
+                    .withCont(cont)
+                    .withThresholds(thresholds);
         }
     }
 
@@ -104,7 +107,11 @@ public final class BoundsReader {
         if (words.nextHasKey("cont")) {
             cont = parseContPtes(nextValue(words, "cont"));
         }
-        return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont);
+        int thresholds = 0;
+        if (words.nextHasKey("thresholds")) {
+            thresholds = nextValue(words, "thresholds").parseNumber(1, Bounds.MAX_THRESHOLDS);
+        }
+        return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont, thresholds);
     }
 
     private static Word nextValue(WordCursor words, String key) throws CexException {

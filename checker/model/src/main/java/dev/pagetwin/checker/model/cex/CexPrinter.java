@@ -90,6 +90,9 @@ public final class CexPrinter {
         if (bounds.cont() != 0) {
             words.add("cont=" + bounds.cont());
         }
+        if (bounds.thresholds() != 0) {
+            words.add("thresholds=" + bounds.thresholds());
+        }
         if (!bounds.regions().isEmpty()) {
             words.add("ratio=" + bounds.regions().get(0).ratio());
             words.add("regions=" + RegionText.print(bounds.regions()));

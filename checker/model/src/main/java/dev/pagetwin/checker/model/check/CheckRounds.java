@@ -10,12 +10,14 @@ import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.code.DesignScope;
 import dev.pagetwin.checker.model.code.LeftoverSighting;
+import dev.pagetwin.checker.model.coverage.ThresholdReach;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.report.CoreReport;
+import dev.pagetwin.checker.model.report.OptimisedCodeReport;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
@@ -31,7 +33,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>The user's regression files.
  *   <li>The random search, whose {@link RunSchedule} mixes its own kinds. In the full self-test it alternates with the
- *       suite in rounds of doubling length, and the cores are searched half-way.
+ *       suite and the manager in rounds of doubling length,
+ *       and the cores are searched half-way.
  *   <li>In the self-test, the counterexamples of the seeded bugs, which test pagetwin rather than the user's edit.
  * </ol>
  *
@@ -60,6 +63,8 @@ final class CheckRounds {
     private final RandomSearch search;
     private final BudgetedSearch budgeted;
     private final SuiteCheck suite;
+    private final ThresholdReach reach = new ThresholdReach();
+    private final ManagerCheck manager;
     private CoreReport cores = CoreReport.NONE;
     private double shareOfSuiteDone;
 
@@ -110,7 +115,8 @@ final class CheckRounds {
                 /* checksChosenDesign= */ chosenDesign != null,
                 knownFailures,
                 context.withProgress(bar.part(isFullSelfTest ? SEARCH : percentOfSearch)));
-        suite = new SuiteCheck(knownFailures, threads, context);
+        suite = new SuiteCheck(knownFailures, reach, threads, context);
+        manager = new ManagerCheck(reach, context);
     }
 
     RandomCheckReporter.Findings run() {
@@ -140,15 +146,34 @@ final class CheckRounds {
         }
 
         if (!seededFiles.isEmpty()) {
-            boolean hasEndedEarly = hasFailedFile || failure != null || cores.firstNotPassed() != null;
+            boolean hasEndedEarly = hasFailedFile || failure != null || hasFailedElsewhere();
             int count = hasEndedEarly ? 0 : (int) Math.ceil(budgeted.shareOfDefaultBudget() * seededFiles.size());
             List<Path> ordered = count < seededFiles.size() ? SuiteCheck.spreadEvenly(seededFiles) : seededFiles;
             replayer.replay(ordered.subList(0, count), /* isAlone= */ false, bar.part(SEEDED_BUGS));
             replayer.leaveOut(ordered.subList(count, ordered.size()));
             replayer.reportUnrunFiles();
         }
+        boolean hasRunAll = isFullSelfTest && budgeted.shareOfDefaultBudget() == 1;
+        OptimisedCodeReport optimised = new OptimisedCodeReport(
+                manager.chains(),
+                manager.failures(),
+                manager.hasFailed(),
+                reach.counts(),
+                hasRunAll ? reach.neverReached() : List.of());
         return new RandomCheckReporter.Findings(
-                replayer, schedule, search, budgeted, knownFailures.signatures(), suite.summary(), cores, failure);
+                replayer,
+                schedule,
+                search,
+                budgeted,
+                knownFailures.signatures(),
+                suite.summary(),
+                cores,
+                optimised,
+                failure);
+    }
+
+    private boolean hasFailedElsewhere() {
+        return cores.firstNotPassed() != null || manager.hasFailed();
     }
 
     /** A seeded bug that no longer shows does not count: the search may find the cause. */
@@ -201,10 +226,13 @@ final class CheckRounds {
             if (failure == null && !budgeted.isSpent()) {
                 failure = runSuiteUpTo(Math.scalb(1.0, round - EARLY_ROUNDS), /* isLastTurn= */ false);
             }
-            if (failure == null && round == ROUND_BEFORE_CORES && budgeted.hasDefaultStepsOrMore()) {
+            if (failure == null
+                    && !manager.hasFailed()
+                    && round == ROUND_BEFORE_CORES
+                    && budgeted.hasDefaultStepsOrMore()) {
                 searchCores();
             }
-            if (failure != null || cores.firstNotPassed() != null) {
+            if (failure != null || hasFailedElsewhere()) {
                 return failure;
             }
         }
@@ -212,7 +240,7 @@ final class CheckRounds {
         if (failure == null) {
             failure = runSuiteUpTo(budgeted.shareOfDefaultBudget(), /* isLastTurn= */ true);
         }
-        if (failure == null && cores.searches().isEmpty()) {
+        if (failure == null && !manager.hasFailed() && cores.searches().isEmpty()) {
             if (budgeted.shareOfDefaultBudget() == 1) {
                 searchCores();
             } else {
@@ -230,6 +258,7 @@ final class CheckRounds {
         if (failure != null) {
             return ShrunkFailure.ofSuite(failure, schedule.compare(), context);
         }
+        manager.runUpTo(SuiteCheck.earlyShare(share, isLastTurn), progress);
         progress.at("testing the suite", 1, 1);
         return null;
     }

@@ -269,7 +269,11 @@ final class ExhaustiveRunner {
                 goals.add(widening.goal());
             }
         }
-        return goals.isEmpty() ? "" : "; it reached " + String.join(", and ", goals);
+        boolean hasBulkCalls = rows.stream()
+                .anyMatch(row -> row.settings().design() != null
+                        && row.settings().preset().triesBulkCalls());
+        return (goals.isEmpty() ? "" : "; it reached " + String.join(", and ", goals))
+                + (hasBulkCalls ? "; in the family bulk, also each bulk call on each range" : "");
     }
 
     private static int largest(List<Preset> searched, ToIntFunction<Bounds> size) {

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.CoreReport;
+import dev.pagetwin.checker.model.report.OptimisedCodeReport;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
@@ -51,6 +52,7 @@ record RandomCheckReporter(
             Set<String> knownFailures,
             @Nullable String suiteSummary,
             CoreReport core,
+            OptimisedCodeReport optimised,
             @Nullable ShrunkFailure failure) {}
 
     RunResult result(Findings findings, IntSupplier linesOfCaller) {
@@ -88,6 +90,7 @@ record RandomCheckReporter(
             // The last line of the output still counts them.
             tests.removeAll(findings.replayer().notReproduced());
         }
+        tests.addAll(0, findings.optimised().managerFailures());
         for (String signature : findings.knownFailures()) {
             tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature)));
         }
@@ -109,6 +112,7 @@ record RandomCheckReporter(
                 progress.describeExhaustiveRuns(),
                 findings.suiteSummary(),
                 findings.core(),
+                findings.optimised(),
                 notes(findings.budgeted().extraSteps(), search.coverage(), /* failed= */ failure != null),
                 search.rows(),
                 search.coverage(),

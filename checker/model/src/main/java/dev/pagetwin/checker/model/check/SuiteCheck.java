@@ -4,14 +4,17 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.coverage.ThresholdReach;
 import dev.pagetwin.checker.model.explore.engine.WorkerPool;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -24,8 +27,11 @@ final class SuiteCheck {
      * for core mm.
      */
     private static final List<SuitePart> PARTS = List.of(
+            SuitePart.TINY_THRESHOLDS,
             SuitePart.BULK_CALLS,
             SuitePart.FAST_LOOPS,
+            SuitePart.BULK_SEARCH,
+            SuitePart.SPILLED_TAGS,
             SuitePart.LARGE_FOLIOS,
             SuitePart.TAG_STORES,
             SuitePart.CONTPTE,
@@ -33,11 +39,19 @@ final class SuiteCheck {
             SuitePart.HOOK_CALLS,
             SuitePart.HOOK_ADAPTERS,
             SuitePart.SNAPSHOTS,
-            SuitePart.SIZE_THRESHOLDS);
+            SuitePart.REAL_THRESHOLDS);
+
+    /** These find mistakes in the optimised code, which the other parts seldom reach. So they end sooner. */
+    private static final Set<SuitePart> EARLY_PARTS =
+            Set.of(SuitePart.TINY_THRESHOLDS, SuitePart.BULK_SEARCH, SuitePart.SPILLED_TAGS);
+
+    /** How many times as fast as the other parts. */
+    private static final int PACE_OF_EARLY_PARTS = 16;
 
     private static final double GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
     private final KnownFailureLog knownFailures;
+    private final ThresholdReach reach;
     private final int threads;
     private final RunContext context;
     private final Map<SuitePart, Plan> plans = new EnumMap<>(SuitePart.class);
@@ -56,8 +70,9 @@ final class SuiteCheck {
     /** @param hasRun false if the user had interrupted the check */
     private record Outcome(boolean hasRun, @Nullable FailingRun failure, boolean isNewFailure) {}
 
-    SuiteCheck(KnownFailureLog knownFailures, int threads, RunContext context) {
+    SuiteCheck(KnownFailureLog knownFailures, ThresholdReach reach, int threads, RunContext context) {
         this.knownFailures = knownFailures;
+        this.reach = reach;
         this.threads = threads;
         this.context = context;
     }
@@ -84,7 +99,9 @@ final class SuiteCheck {
             }
             progress.at("testing " + nameForUser(part), PARTS.indexOf(part), PARTS.size());
             try {
-                Failure failure = runUpTo(share, plans.computeIfAbsent(part, _ -> new Plan(part.runs(context.seed()))));
+                double shareOfPart = EARLY_PARTS.contains(part) ? earlyShare(share, isLastTurn) : share;
+                Failure failure =
+                        runUpTo(shareOfPart, plans.computeIfAbsent(part, _ -> new Plan(part.runs(context.seed()))));
                 if (failure != null) {
                     return failure;
                 }
@@ -95,6 +112,11 @@ final class SuiteCheck {
             }
         }
         return null;
+    }
+
+    /** The last turn of a small budget gets no more than its share. */
+    static double earlyShare(double share, boolean isLastTurn) {
+        return isLastTurn ? share : Math.min(1, share * PACE_OF_EARLY_PARTS);
     }
 
     private @Nullable Failure runUpTo(double share, Plan plan) {
@@ -122,7 +144,7 @@ final class SuiteCheck {
         if (context.stop().shouldStop()) {
             return new Outcome(/* hasRun= */ false, /* failure= */ null, /* isNewFailure= */ false);
         }
-        FailingRun failure = run.execute();
+        FailingRun failure = Thresholds.observedBy(reach).call(run::execute);
         return new Outcome(/* hasRun= */ true, failure, failure != null && knownFailures.isNew(failure));
     }
 
@@ -150,7 +172,8 @@ final class SuiteCheck {
             case BULK_CALLS -> "calls on many pages";
             case FAST_LOOPS -> "optimised loops";
             case SNAPSHOTS -> "snapshots";
-            case SIZE_THRESHOLDS -> "large machines";
+            case BULK_SEARCH -> "each bulk call in each state";
+            case REAL_THRESHOLDS -> "large machines";
             default -> part.text();
         };
     }

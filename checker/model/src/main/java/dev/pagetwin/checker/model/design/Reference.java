@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.TagRegion;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
@@ -89,6 +90,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
                 bounds.devices(),
                 // Bounds has 0 for a machine without contpte, where Geometry expects blocks of 1 PTE.
                 Math.max(1, bounds.cont()),
-                bounds.regions().stream().map(Reference::region).toList());
+                bounds.regions().stream().map(Reference::region).toList(),
+                Thresholds.values()[bounds.thresholds()]);
     }
 }

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.HashSet;
 import java.util.List;
@@ -112,6 +113,8 @@ public final class ExhaustiveTraceSimplifier {
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
         Set<Op> stepsOfPreset = new HashSet<>();
         preset.alphabet().forEach(stepsOfPreset::addAll);
+        // The last step may be one of the bulk calls that the search has tried.
+        ops.stream().filter(Bulk.class::isInstance).forEach(stepsOfPreset::add);
         Bounds bounds = preset.bounds();
         try {
             return Minimiser.minimise(

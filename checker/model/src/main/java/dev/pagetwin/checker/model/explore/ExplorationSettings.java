@@ -31,8 +31,9 @@ public record ExplorationSettings(
     public static final int NO_DEPTH_LIMIT = Integer.MAX_VALUE;
 
     /**
-     * Symmetry stays off where frame numbers matter: contpte needs contiguous PFNs, and the frames of one block of tag
-     * storage are interchangeable only if both the design and the preset treat them alike.
+     * Symmetry stays off where frame numbers matter: contpte needs contiguous PFNs, thresholds lie between numbers, and
+     * the frames of one block of tag storage are interchangeable only if both the design and the preset treat them
+     * alike.
      */
     public static ExplorationSettings wholePreset(Preset preset, @Nullable Design design, boolean symmetry) {
         return new ExplorationSettings(
@@ -51,7 +52,7 @@ public record ExplorationSettings(
         boolean designTellsFramesApart = design != null && !design.treatsPagesOfBlockAlike();
         boolean framesAreToldApart = designTellsFramesApart || disablesOperationForOneFrame(preset);
         boolean hasDynamicTagStorage = !preset.bounds().regions().isEmpty();
-        return usesContpte || (hasDynamicTagStorage && framesAreToldApart);
+        return usesContpte || preset.triesBulkCalls() || (hasDynamicTagStorage && framesAreToldApart);
     }
 
     /** Whether {@link Preset#disabled} has an entry such as {@code fault page=p1}. */

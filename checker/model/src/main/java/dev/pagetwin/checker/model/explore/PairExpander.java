@@ -29,8 +29,10 @@ import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -76,6 +78,9 @@ final class PairExpander extends MachineExpander {
     /** For the key of each step whose lockless readers have passed, the bit mask of the monitors that applied. */
     private final Map<LongArrayList, Integer> monitorsOfPassedSteps = new HashMap<>();
 
+    /** The bulk calls of each process. Empty unless the preset tries them. */
+    private final Map<MmId, List<Bulk>> bulkCalls;
+
     private long[] loadedDesignState = {};
 
     /** True as long as no step has changed the loaded state, or has failed the quick checks. */
@@ -104,6 +109,7 @@ final class PairExpander extends MachineExpander {
         this.rejections = new int[actionTable.size()];
         this.permitsDesignChoices = settings.compare().permitsDesignChoices();
         this.presetHasRaces = settings.preset().hasRaces();
+        this.bulkCalls = settings.preset().triesBulkCalls() ? EveryBulkCall.byCaller(bounds) : Map.of();
         this.triesLoads = settings.preset().enablesPath("age");
         // Deadlocks are looked for once for each state, so this checker does not.
         this.checker =
@@ -167,6 +173,7 @@ final class PairExpander extends MachineExpander {
         progressProof.beginState(loaded.machine(), sink);
         findAndCheckRejections(sink);
         takeAllowedActions(sink);
+        tryBulkCalls(sink);
         // Most states need no check. ProgressProof has the argument.
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
@@ -325,6 +332,40 @@ final class PairExpander extends MachineExpander {
         Result expected = variant.step(loaded.machine()).result();
         runOnKernel(action, variant, expected);
         return impl.allocationsOfLastStep();
+    }
+
+    // ---- bulk calls. They add no behaviour, so the search does not go on from their results
+
+    private void tryBulkCalls(Sink sink) {
+        bulkCalls.forEach((caller, calls) -> {
+            if (loaded.machine().alive(caller)) {
+                kernel.restore();
+                calls.forEach(call -> tryBulkCall(call, sink));
+            }
+        });
+    }
+
+    /** Begins and ends in the loaded state. */
+    private void tryBulkCall(Bulk call, Sink sink) {
+        Outcome expected = call.apply(loaded.machine());
+        boolean hasResult = quick.runsWithResult(call, expected.result());
+        if (hasResult && expected.machine() == loaded.machine() && kernel.isInLoadedState()) {
+            return;
+        }
+        boolean passes = hasResult && quick.passesExactCheck(expected.machine());
+        kernel.restore();
+        if (passes) {
+            return;
+        }
+        Divergence failure =
+                checker.step(call, loaded.machine(), loaded.successorDepth()).divergence();
+        kernel.restore();
+        if (failure != null) {
+            // The engine knows only actions, so the call counts as a variant of the first.
+            loaded.beginVariant(call);
+            report(/* action= */ 0, failure, sink);
+            loaded.endVariant();
+        }
     }
 
     // ---- races

@@ -43,6 +43,7 @@ public record CheckReport(
         String exhaustedCasesText,
         @Nullable String suiteText,
         CoreReport core,
+        OptimisedCodeReport optimised,
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
@@ -95,9 +96,9 @@ public record CheckReport(
         return !replayed.unexpectedResults().isEmpty();
     }
 
-    /** Whether the search or a file has failed, which makes the gaps moot. */
+    /** Whether the search, a file or the manager has failed, which makes the gaps moot. */
     public boolean hasFailed() {
-        return failure != null || hasUnexpectedReplays();
+        return failure != null || hasUnexpectedReplays() || optimised.hasFailed();
     }
 
     private boolean checksChosenDesign() {
@@ -108,6 +109,9 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>();
         if (failure != null) {
             reasons.add(describeRandomFailure(failure));
+        }
+        if (optimised.hasFailed()) {
+            reasons.add(optimised.describeFailure());
         }
         if (hasUnexpectedReplays()) {
             reasons.add(describeUnexpectedReplays());
@@ -154,6 +158,10 @@ public record CheckReport(
         if (!missed.isEmpty() && !endedAtLeftover) {
             String advice = budgetNeeded == null ? "" : "; use " + budgetNeeded;
             reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, missed) + advice);
+        }
+        if (!optimised.sidesNeverReached().isEmpty()) {
+            reasons.add("thresholds that were not crossed: "
+                    + Phrases.first(MAX_NAMES_IN_MESSAGE, optimised.sidesNeverReached()));
         }
         if (!replayed.bugsNotReproduced().isEmpty()) {
             reasons.add("bugs without a counterexample: "
@@ -223,6 +231,8 @@ public record CheckReport(
         parts.put("exhaustive", exhaustedCasesText);
         if (suiteText != null) {
             parts.put("also tested", suiteText);
+            parts.put("the manager", Phrases.count(optimised.managerChains(), "chain") + ", with pins and CMA");
+            parts.put("thresholds", optimised.describeReach());
         }
         if (!core.summary().isEmpty()) {
             parts.put("the cores", core.summary());

@@ -46,6 +46,9 @@ public final class CheckText {
         if (report.suiteText() != null && report.core().searches().isEmpty()) {
             scope.add(Heading.NOT_TESTED, "the cores, and part of the implementation's suite");
         }
+        if (!replayed.ranOnChosenDesign() && report.optimised().managerChains() == 0) {
+            scope.add(Heading.NOT_TESTED, "the manager");
+        }
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();
         if (!neverRan.isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, neverRan));
@@ -62,6 +65,9 @@ public final class CheckText {
         }
         if (report.stressRunCount() > 0) {
             parts.add(Phrases.count(report.stressRunCount(), "run") + " at real sizes");
+        }
+        if (report.optimised().managerChains() > 0) {
+            parts.add(Phrases.count(report.optimised().managerChains(), "chain") + " on its manager");
         }
         if (replayed.ranOnChosenDesign() && replayed.filesReplayed() > 0) {
             parts.add("the steps of " + Phrases.count(replayed.filesReplayed(), "seeded bug"));

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -163,6 +164,16 @@ public final class QuickChecks {
 
     private boolean matchesWithTolerances(Machine spec) {
         return impl.readState(spec).equals(spec) && impl.readAccounting(spec).equals(impl.expectedAccounting(spec));
+    }
+
+    /** Runs a bulk call. False also if it throws. */
+    public boolean runsWithResult(Bulk call, Result expected) {
+        try {
+            return impl.run(call).equals(expected);
+        } catch (Throwable _) {
+            // The full check runs the call again.
+            return false;
+        }
     }
 
     /** Like {@link #passesTolerantCheck}, but makes only the fast comparison, {@link Implementation#matchesExactly}. */

@@ -4,6 +4,7 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.bulk.TagPattern;
 import dev.pagetwin.impl.manager.Steps;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -103,7 +104,8 @@ public final class TwinSteps extends Steps {
                 geometry.order(),
                 geometry.devices(),
                 geometry.cont() == 1 ? 0 : geometry.cont(),
-                regions);
+                regions,
+                geometry.thresholds().ordinal());
     }
 
     public List<Op> ops() {
@@ -180,6 +182,16 @@ public final class TwinSteps extends Steps {
     @Override
     protected long stg(int mm, int va, int granule, int tag) {
         return take(new Stg(MmId.of(mm), Va.of(va), granule, tag));
+    }
+
+    /** The specification has no step for any tags of a whole page. */
+    @Override
+    protected long setTags(int mm, int va, TagPattern tags) {
+        long result = ResultCode.OK;
+        for (int granule = 0; granule < twin.machine().bounds().granules() && result == ResultCode.OK; granule++) {
+            result = stg(mm, va, granule, tags.tag(/* page= */ 0, granule));
+        }
+        return result;
     }
 
     @Override

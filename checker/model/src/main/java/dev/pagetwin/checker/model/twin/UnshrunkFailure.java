@@ -35,12 +35,21 @@ public final class UnshrunkFailure extends RuntimeException {
         this.run = new Run(List.copyOf(ops), runOnSpecification(bounds, ops), divergence);
     }
 
-    /** A counterexample needs a step, and any first step would fail, so an mmap serves as a placeholder. */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
+        return withoutSteps("The implementation fails while it boots, before step 1.", design, bounds, compare, crash);
+    }
+
+    public static UnshrunkFailure endlessInSearch(Design design, Bounds bounds, StackTraceElement stuckFrame) {
+        String reason = "An exhaustive search was given up in an endless loop, so the steps are not known.";
+        return withoutSteps(reason, design, bounds, Compare.STATE, Watchdog.errorForHangIn(stuckFrame));
+    }
+
+    /** A counterexample needs a step, so an mmap serves as a placeholder. */
+    private static UnshrunkFailure withoutSteps(
+            String reason, Design design, Bounds bounds, Compare compare, Throwable crash) {
         List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), /* len= */ 1, Prot.RW, /* mte= */ false));
         Divergence divergence = Divergence.ofException(/* step= */ 1, crash, /* broken= */ List.of());
-        return new UnshrunkFailure(
-                "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
+        return new UnshrunkFailure(reason, design, bounds, compare, first, divergence);
     }
 
     static UnshrunkFailure endless(

@@ -50,11 +50,12 @@ class CountsTest {
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
         // A generated preset without munmap has final states: all is written, and no frame is free.
-        // So has one with blocks of 16, which cannot afford the ranges of munmap.
+        // So has one with blocks of 16, which cannot afford the ranges of munmap, and each of the family bulk.
         Preset preset = explored.settings().preset();
         boolean handWritten = preset.features().isEmpty();
         boolean hasMunmap = preset.operations().contains("munmap");
-        if ((handWritten || hasMunmap) && preset.bounds().cont() < 16) {
+        if ((handWritten && !preset.triesBulkCalls() || hasMunmap)
+                && preset.bounds().cont() < 16) {
             assertThat(explored.stuckStates())
                     .as("stuck states")
                     .isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
@@ -110,7 +111,7 @@ class CountsTest {
         assertThat(page)
                 .contains(searches + " small machines")
                 .contains("each of the other " + Features.incompatiblePairs().size() + " |");
-        for (String family : List.of("pairs", "triples", "tiny", "wide")) {
+        for (String family : List.of("pairs", "triples", "tiny", "wide", "bulk")) {
             assertThat(page)
                     .contains("| `" + family + "` | " + Presets.members(family).size() + " |");
         }

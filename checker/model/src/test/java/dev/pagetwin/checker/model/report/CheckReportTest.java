@@ -3,9 +3,12 @@ package dev.pagetwin.checker.model.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.coverage.Coverage;
+import dev.pagetwin.checker.model.coverage.ThresholdReach;
 import dev.pagetwin.checker.model.random.PresetRow;
+import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
@@ -24,6 +27,10 @@ class CheckReportTest {
             new ReplaySummary(1, 1, List.of(), Map.of("a-bug", true), /* ranOnChosenDesign= */ false, Map.of());
 
     private static CheckReport report(Coverage coverage, ReplaySummary replayed) {
+        return report(coverage, replayed, OptimisedCodeReport.NONE);
+    }
+
+    private static CheckReport report(Coverage coverage, ReplaySummary replayed, OptimisedCodeReport optimised) {
         List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
         return new CheckReport(
                 "mte",
@@ -35,6 +42,7 @@ class CheckReportTest {
                 "nothing",
                 null,
                 CoreReport.NONE,
+                optimised,
                 List.of(),
                 rows,
                 coverage,
@@ -65,6 +73,27 @@ class CheckReportTest {
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.verdictSentence())
                 .isEqualTo("PASS: " + Ops.KINDS.size() + " random steps agree (a sample: another seed may find more)");
+    }
+
+    @Test
+    void isIncompleteIfAThresholdWasNotCrossedBothWays() {
+        ThresholdReach reach = new ThresholdReach();
+        for (Threshold threshold : Threshold.values()) {
+            reach.reached(threshold, /* isAbove= */ true);
+            reach.reached(threshold, /* isAbove= */ threshold == Threshold.SWAP_COUNT);
+        }
+        var optimised =
+                new OptimisedCodeReport(1, List.of(), /* hasFailed= */ false, reach.counts(), reach.neverReached());
+        assertThat(report(everything(), HELD, optimised).verdictSentence())
+                .isEqualTo("INCONCLUSIVE: thresholds that were not crossed: swap count downwards");
+    }
+
+    @Test
+    void failsIfTheManagerDoes() {
+        List<TestResult> failures = List.of(TestResult.of("manager", Verdict.FAIL, "load is wrong after 3 calls"));
+        var optimised = new OptimisedCodeReport(1, failures, /* hasFailed= */ true, List.of(), List.of());
+        assertThat(report(everything(), HELD, optimised).verdictSentence())
+                .isEqualTo("FAIL: in the manager, load is wrong after 3 calls");
     }
 
     @Test

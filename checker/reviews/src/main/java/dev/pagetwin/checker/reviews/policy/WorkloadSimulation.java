@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.twin.TwinSteps;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Failure;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Figures;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement.Outcome;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
 import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
@@ -89,14 +90,20 @@ final class WorkloadSimulation {
         random = new SplittableRandom(seed * Workload.values().length + workload.ordinal());
         allocator = policy.create();
         AtomicReference<@Nullable TwinSteps> created = new AtomicReference<>();
-        manager = new Manager(size.config(workingSet), new MteSlab(), allocator, Paths.REFERENCE, kernel -> {
-            if (!size.isSmall()) {
-                return new Steps(kernel);
-            }
-            TwinSteps steps = new TwinSteps(kernel);
-            created.set(steps);
-            return steps;
-        });
+        manager = new Manager(
+                size.config(workingSet),
+                new MteSlab(),
+                allocator,
+                Paths.REFERENCE,
+                kernel -> {
+                    if (!size.isSmall()) {
+                        return new Steps(kernel);
+                    }
+                    TwinSteps steps = new TwinSteps(kernel);
+                    created.set(steps);
+                    return steps;
+                },
+                Thresholds.REAL);
         twin = created.get();
         for (int number = 0; number < PROGRAMS; number++) {
             programs.add(new SimulatedProgram(manager, /* pid= */ number + 1, workingSet));

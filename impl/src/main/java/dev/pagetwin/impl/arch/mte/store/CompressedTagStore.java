@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.arch.Scratch;
 import java.util.Arrays;
 
@@ -24,7 +26,6 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final int KIND_MASK = (1 << KIND_BITS) - 1;
     private static final int SIZE_CLASS_MASK = 0x3f;
     private static final int OBJECT_SHIFT = 8;
-    private static final int INLINE_BITS = Long.SIZE - KIND_BITS;
     private static final int INLINE = 1;
     private static final int IN_SLAB = 2;
 
@@ -35,12 +36,14 @@ public final class CompressedTagStore implements SavedTagStore {
     @Scratch
     private final TagRuns codec;
 
-    private final Slab[] classSlabs;
+    private Thresholds thresholds = Thresholds.REAL;
+
+    private Slab[] classSlabs;
 
     /** The size class of raw tags is {@code classSlabs.length}. */
-    private final Slab raw;
+    private Slab raw;
 
-    private final SlotIndex index = new SlotIndex();
+    private SlotIndex index = new SlotIndex(Thresholds.REAL);
 
     private int inlined;
 
@@ -52,18 +55,31 @@ public final class CompressedTagStore implements SavedTagStore {
     public CompressedTagStore(int tagBytes, TagRuns codec) {
         this.tagBytes = tagBytes;
         this.codec = codec;
-        this.classSlabs = Arrays.stream(SIZES)
+        classSlabs = slabsBelow(tagBytes, Thresholds.REAL);
+        raw = new Slab(tagBytes, Thresholds.REAL);
+    }
+
+    private static Slab[] slabsBelow(int tagBytes, Thresholds thresholds) {
+        return Arrays.stream(SIZES)
                 .filter(size -> size < tagBytes)
-                .mapToObj(Slab::new)
+                .mapToObj(size -> new Slab(size, thresholds))
                 .toArray(Slab[]::new);
-        this.raw = new Slab(tagBytes);
+    }
+
+    @Override
+    public void use(Thresholds ofMachine) {
+        thresholds = ofMachine;
+        classSlabs = slabsBelow(tagBytes, thresholds);
+        raw = new Slab(tagBytes, thresholds);
+        index = new SlotIndex(thresholds);
     }
 
     @Override
     public boolean put(long key, byte[] packed) {
         // The codec remembers these tags, and encodes them once we know where the encoding goes.
         int bits = codec.measure(packed);
-        long value = bits <= INLINE_BITS ? storeInline() : storeInSlab(packed, bits);
+        boolean needsSlab = thresholds.reach(Threshold.INLINE_TAGS, bits > thresholds.of(Threshold.INLINE_TAGS));
+        long value = needsSlab ? storeInSlab(packed, bits) : storeInline();
         long oldValue = index.put(key, value);
         release(oldValue);
         return true;
@@ -115,11 +131,6 @@ public final class CompressedTagStore implements SavedTagStore {
         } else if (value != ABSENT) {
             inlined--;
         }
-    }
-
-    @Override
-    public int countAbsentFrom(long key) {
-        return index.countAbsentFrom(key);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Thresholds;
 import java.util.function.LongPredicate;
 
 /**
@@ -11,6 +12,9 @@ import java.util.function.LongPredicate;
  * I/O, and {@code get} must not allocate. A design that saves at unmap calls {@code put} under the page table lock too.
  */
 public interface SavedTagStore {
+    /** Gives a new store the thresholds of its machine, in place of the real ones. */
+    default void use(Thresholds thresholds) {}
+
     /** Saves a copy of the tags, replacing any older ones. On failure, returns false and changes nothing. */
     boolean put(long key, byte[] packed);
 
@@ -20,11 +24,6 @@ public interface SavedTagStore {
     /** Reads the saved tags, with I/O if needed; returns false if there are none. */
     default boolean getEvenFromFile(long key, byte[] packedOut) {
         return get(key, packedOut);
-    }
-
-    /** The number of consecutive keys from {@code key} without saved tags, or 0 if unknown. */
-    default int countAbsentFrom(long key) {
-        return 0;
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -7,18 +9,18 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slab allocator for objects of one size. The objects lie in byte arrays called chunks. A chunk has at most 8 KiB,
- * unless a single object is larger. Only {@link #clear} releases chunks.
+ * A slab allocator for objects of one size. The objects lie in byte arrays called chunks. A chunk has at most
+ * {@link Threshold#SLAB_CHUNK} bytes, unless a single object is larger. Only {@link #clear} releases chunks.
  *
  * <p>An object is a number. Its bytes are in {@code chunk(object)}, from the offset {@code at(object)}.
  *
  * <p>Freed objects form a LIFO list. The first four bytes of a free object hold the number of the next free object.
  */
 final class Slab {
-    private static final int CHUNK_BYTES = 8192;
     private static final int NONE = -1;
     private static final VarHandle LINK = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
+    private final Thresholds thresholds;
     private final int objectBytes;
 
     /** The distance between two objects in a chunk: at least the size of a link of the free list. */
@@ -35,10 +37,11 @@ final class Slab {
     /** The lowest object that was never handed out. */
     private int firstUnused;
 
-    Slab(int objectBytes) {
+    Slab(int objectBytes, Thresholds thresholds) {
+        this.thresholds = thresholds;
         this.objectBytes = objectBytes;
         this.stride = Math.max(objectBytes, Integer.BYTES);
-        int objectsThatFit = Math.max(1, CHUNK_BYTES / stride);
+        int objectsThatFit = Math.max(1, thresholds.of(Threshold.SLAB_CHUNK) / stride);
         // log2, rounded down: a chunk holds a power of two of objects.
         this.objectsPerChunkLog2 = 31 - Integer.numberOfLeadingZeros(objectsThatFit);
     }
@@ -50,7 +53,7 @@ final class Slab {
             return object;
         }
         int capacity = chunkCount << objectsPerChunkLog2;
-        if (firstUnused == capacity) {
+        if (thresholds.reach(Threshold.SLAB_CHUNK, firstUnused == capacity)) {
             grow();
         }
         return firstUnused++;
@@ -62,7 +65,9 @@ final class Slab {
 
     private void grow() {
         if (chunkCount == chunks.length) {
-            chunks = Arrays.copyOf(chunks, Math.max(4, chunkCount + (chunkCount >> 1)));
+            thresholds.reach(Threshold.SLAB_TABLE, /* isAbove= */ chunkCount > 0);
+            int length = Math.max(thresholds.of(Threshold.SLAB_TABLE), chunkCount + (chunkCount >> 1));
+            chunks = Arrays.copyOf(chunks, length);
         }
         chunks[chunkCount++] = new byte[stride << objectsPerChunkLog2];
     }

@@ -1,16 +1,24 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Thresholds;
+
 /** Stores saved tags uncompressed in a {@link Slab}, which avoids a Java object for each page. */
 public class SlabTagStore implements SavedTagStore {
     private final int tagBytes;
-    private final Slab slab;
+    private Slab slab;
 
     /** Maps each key to the number of its slab object plus 1, because the index returns 0 for an absent key. */
-    private final SlotIndex index = new SlotIndex();
+    private SlotIndex index = new SlotIndex(Thresholds.REAL);
 
     public SlabTagStore(int tagBytes) {
         this.tagBytes = tagBytes;
-        this.slab = new Slab(tagBytes);
+        this.slab = new Slab(tagBytes, Thresholds.REAL);
+    }
+
+    @Override
+    public void use(Thresholds thresholds) {
+        slab = new Slab(tagBytes, thresholds);
+        index = new SlotIndex(thresholds);
     }
 
     @Override
@@ -27,11 +35,6 @@ public class SlabTagStore implements SavedTagStore {
     /** Returns -1 if no slab object has the key's tags. */
     private int object(long key) {
         return (int) index.get(key) - 1;
-    }
-
-    @Override
-    public int countAbsentFrom(long key) {
-        return index.countAbsentFrom(key);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -8,23 +10,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * node, an array of their values. So a value costs about 8 bytes if its node is full, and 540 bytes if it is alone in
  * its node.
  *
- * <p>Bits 58 to 63 of a key give the swap device, bits 6 to 57 the node's number on that device, and bits 0 to 5 the
- * position in the node.
+ * <p>With real thresholds, bits 58 to 63 of a key give the swap device, bits 6 to 57 the node's number on that
+ * device, and bits 0 to 5 the position in the node.
  *
  * <p>Each device has a table with a reference and a bitmap for each node, together 12 bytes. The bitmap says which of
  * the node's keys are present, so most lookups of an absent key need not read the node.
  */
 final class SlotIndex {
-    private static final int NODE_SHIFT = 6;
-    private static final int NODE_SIZE = 1 << NODE_SHIFT;
-    private static final int NODE_MASK = NODE_SIZE - 1;
 
     private static final int DEVICE_SHIFT = 58;
 
     private static final int DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
     private static final long OFFSET_MASK = (1L << DEVICE_SHIFT) - 1;
 
-    private static final int INITIAL_NODES = 16;
+    private final Thresholds thresholds;
+    private final int nodeShift;
 
     private @Nullable Table[] tables = new Table[DEVICES];
 
@@ -33,8 +33,13 @@ final class SlotIndex {
 
     /** The bitmaps and nodes of one swap device, by node number. A node without keys is null. */
     private static final class Table {
-        private long[] present = new long[INITIAL_NODES];
-        private long[] @Nullable [] nodes = new long[INITIAL_NODES][];
+        private long[] present;
+        private long[] @Nullable [] nodes;
+
+        Table(int length) {
+            present = new long[length];
+            nodes = new long[length][];
+        }
 
         void grow(int number) {
             int length = Integer.highestOneBit(number) << 1;
@@ -43,19 +48,24 @@ final class SlotIndex {
         }
     }
 
-    private static int nodeNumber(long key) {
-        return Math.toIntExact((key & OFFSET_MASK) >>> NODE_SHIFT);
+    SlotIndex(Thresholds thresholds) {
+        this.thresholds = thresholds;
+        nodeShift = thresholds.log2Of(Threshold.INDEX_NODE);
+    }
+
+    private int nodeNumber(long key) {
+        return Math.toIntExact((key & OFFSET_MASK) >>> nodeShift);
     }
 
     private static int device(long key) {
         return (int) (key >>> DEVICE_SHIFT);
     }
 
-    private static int position(long key) {
-        return (int) key & NODE_MASK;
+    private int position(long key) {
+        return (int) key & (1 << nodeShift) - 1;
     }
 
-    private static long bit(long key) {
+    private long bit(long key) {
         return 1L << position(key);
     }
 
@@ -69,27 +79,18 @@ final class SlotIndex {
         return node == null ? 0 : node[position(key)];
     }
 
-    int countAbsentFrom(long key) {
-        int number = nodeNumber(key);
-        Table table = tables[device(key)];
-        if (table == null || number >= table.present.length) {
-            return NODE_SIZE - position(key);
-        }
-        long present = table.present[number] >>> position(key);
-        return Math.min(NODE_SIZE - position(key), Long.numberOfTrailingZeros(present));
-    }
-
     /** Stores a non-zero value and returns the previous value, or 0 if the key was absent. */
     long put(long key, long value) {
         Table table = tableOrCreate(device(key));
         int number = nodeNumber(key);
-        if (number >= table.present.length) {
+        if (thresholds.reach(Threshold.INDEX_TABLE, number >= table.present.length)) {
             table.grow(number);
         }
         long[] node = table.nodes[number];
         if (node == null) {
-            node = new long[NODE_SIZE];
+            node = new long[1 << nodeShift];
             table.nodes[number] = node;
+            thresholds.reach(Threshold.INDEX_NODE, /* isAbove= */ nodeCount > 0);
             nodeCount++;
         }
         table.present[number] |= bit(key);
@@ -102,7 +103,7 @@ final class SlotIndex {
     private Table tableOrCreate(int device) {
         Table table = tables[device];
         if (table == null) {
-            table = new Table();
+            table = new Table(thresholds.of(Threshold.INDEX_TABLE));
             tables[device] = table;
         }
         return table;

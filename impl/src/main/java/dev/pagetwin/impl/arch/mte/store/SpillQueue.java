@@ -1,5 +1,8 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Threshold;
+import dev.pagetwin.impl.Thresholds;
+
 /**
  * The keys whose tags {@link SpillingTagStore} has only in memory, oldest first. That is the order in which their tags
  * will spill to the file.
@@ -10,9 +13,10 @@ package dev.pagetwin.impl.arch.mte.store;
  */
 final class SpillQueue {
     private static final long GAP = -1;
-    private static final int INITIAL_CAPACITY = 16;
 
-    private long[] keys = new long[INITIAL_CAPACITY];
+    private final Thresholds thresholds;
+
+    private long[] keys;
 
     private long first;
 
@@ -20,6 +24,11 @@ final class SpillQueue {
 
     /** The number of keys, without the gaps. */
     private int size;
+
+    SpillQueue(Thresholds thresholds) {
+        this.thresholds = thresholds;
+        keys = new long[thresholds.of(Threshold.SPILL_QUEUE)];
+    }
 
     /** Appends a key and returns its position. If other keys must move to make room, updates {@code index}. */
     long add(long key, SlotIndex index) {
@@ -37,7 +46,7 @@ final class SpillQueue {
 
     /** Closes the gaps, and updates the positions in the index. Doubles the buffer if it stays over half full. */
     private void compact(SlotIndex index) {
-        boolean isOverHalfFull = size * 2 > keys.length;
+        boolean isOverHalfFull = thresholds.reach(Threshold.SPILL_QUEUE, size * 2 > keys.length);
         int capacity = isOverHalfFull ? keys.length * 2 : keys.length;
         long[] compacted = new long[capacity];
         int kept = 0;

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte.store;
 
+import dev.pagetwin.impl.Thresholds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.LongPredicate;
@@ -38,9 +39,9 @@ public final class SpillingTagStore implements SavedTagStore {
 
     private final byte[] transferBuffer;
 
-    private final SlotIndex locations = new SlotIndex();
+    private SlotIndex locations = new SlotIndex(Thresholds.REAL);
 
-    private final SpillQueue spillQueue = new SpillQueue();
+    private SpillQueue spillQueue = new SpillQueue(Thresholds.REAL);
 
     /** The positions in the file that were freed and can be reused. */
     private final LongArrayList holes = new LongArrayList();
@@ -65,6 +66,13 @@ public final class SpillingTagStore implements SavedTagStore {
         this.limit = limit;
         this.file = file;
         this.transferBuffer = new byte[tagBytes];
+    }
+
+    @Override
+    public void use(Thresholds thresholds) {
+        memory.use(thresholds);
+        locations = new SlotIndex(thresholds);
+        spillQueue = new SpillQueue(thresholds);
     }
 
     // ---- save

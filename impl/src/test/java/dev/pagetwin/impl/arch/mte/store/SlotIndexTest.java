@@ -2,6 +2,7 @@ package dev.pagetwin.impl.arch.mte.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.impl.Thresholds;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -25,7 +26,7 @@ class SlotIndexTest {
     @Test
     void behavesLikeAMapForDenseAndSparseKeys() {
         Random random = new Random(3);
-        SlotIndex index = new SlotIndex();
+        SlotIndex index = new SlotIndex(Thresholds.REAL);
         Map<Long, Long> expected = new HashMap<>();
         for (int i = 0; i < STEPS; i++) {
             long key = key(random);
@@ -43,11 +44,6 @@ class SlotIndexTest {
                 expected.remove(key);
             } else {
                 assertThat(index.get(key)).isEqualTo(old);
-                int absent = index.countAbsentFrom(key);
-                assertThat(absent > 0).isEqualTo(old == 0);
-                for (long other = key; other < key + absent; other++) {
-                    assertThat(expected).doesNotContainKey(other);
-                }
             }
             assertThat(index.size()).isEqualTo(expected.size());
         }

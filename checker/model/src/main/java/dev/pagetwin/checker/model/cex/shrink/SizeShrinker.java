@@ -293,6 +293,7 @@ public final class SizeShrinker {
         static final List<MachineDimension> ALL = List.of(
                 new MachineDimension(Bounds::granules, /* least= */ 1, Bounds::withGranules),
                 new MachineDimension(Bounds::mms, 1, MachineDimension::withProcesses),
+                new MachineDimension(Bounds::thresholds, 0, Bounds::withThresholds),
                 new MachineDimension(Bounds::devices, 1, Bounds::withDevices),
                 new MachineDimension(Bounds::order, 0, MachineDimension::withFolioOrder),
                 new MachineDimension(Bounds::slots, 2, MachineDimension::withSlots),

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.model.random.suite;
 
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.random.generate.ThresholdOpenings;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
@@ -28,9 +28,11 @@ final class BulkMix {
     private static final int ROUNDS = 12;
 
     private static final int MMS = 2;
+    private static final int CROWD = 5;
     private static final int VAS = 8;
     private static final int FRAMES = 12;
     private static final int SLOTS = 8;
+    private static final int GRANULES = 3;
     private static final int FILE_PAGES = 4;
 
     private static final int ROUNDS_PER_SNAPSHOT = 3;
@@ -45,7 +47,7 @@ final class BulkMix {
     private BulkMix(LiveRun run, RandomNumbers random) {
         this.run = run;
         this.random = random;
-        this.bounds = partToUse(run.machine().bounds());
+        this.bounds = run.machine().bounds();
     }
 
     static Bounds machine(RandomNumbers random) {
@@ -54,13 +56,22 @@ final class BulkMix {
                         VAS,
                         FRAMES,
                         SLOTS,
-                        /* granules= */ 3,
+                        GRANULES,
                         /* tags= */ 16,
                         /* data= */ 16,
                         RandomBulkCalls.randomSwapProfile(random))
                 .withOffsets(FILE_PAGES)
                 .withOrder(random.nextInt(3))
-                .withDevices(1 + random.nextInt(2));
+                .withDevices(1 + random.nextInt(2))
+                .withThresholds(random.nextInt(Bounds.MAX_THRESHOLDS + 1));
+    }
+
+    /** Enough processes for each count to overflow. With an odd number of addresses, each has other blocks of PTEs. */
+    static Bounds crowded(RandomNumbers random) {
+        return machine(random)
+                .withSizes(CROWD, VAS + 1, SLOTS)
+                .withGranules(random.pick(ThresholdOpenings.GRANULES))
+                .withThresholds(1 + random.nextInt(Bounds.MAX_THRESHOLDS));
     }
 
     static Bounds withContpte(RandomNumbers random) {
@@ -77,16 +88,14 @@ final class BulkMix {
                 .withRegions(List.of(region));
     }
 
-    /** Steps from the whole of a large machine would seldom touch the same page. */
-    private static Bounds partToUse(Bounds whole) {
-        return ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
-    }
-
     static void run(LiveRun run, RandomNumbers random) {
         long seedOfSingleSteps = random.nextLong();
         BulkMix mix = new BulkMix(run, random);
         mix.leaveStaleTags();
         mix.fillAddressSpace();
+        if (mix.bounds.mms() == CROWD) {
+            ThresholdOpenings.tagSwapAndShare(mix.bounds, VAS, random).forEach(run::take);
+        }
         mix.playRounds(seedOfSingleSteps);
     }
 
@@ -150,8 +159,10 @@ final class BulkMix {
 
     private void playRounds(long seedOfSingleSteps) {
         RandomBulkCalls bulkCalls = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
-        Generator.RandomRun singleSteps =
-                new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(seedOfSingleSteps);
+        // Steps from the whole of a crowded machine would seldom touch the same page.
+        Bounds ofSingleSteps = bounds.withSizes(MMS, VAS, SLOTS).withGranules(GRANULES);
+        Generator.RandomRun singleSteps = new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", ofSingleSteps))
+                .randomRun(seedOfSingleSteps);
         Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         boolean testsRejections = run.twin().comparison() == Compare.STATE;
         for (int round = 0; round < ROUNDS; round++) {

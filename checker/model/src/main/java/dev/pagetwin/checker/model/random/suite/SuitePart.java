@@ -22,8 +22,13 @@ public enum SuitePart {
     BULK_CALLS(SuitePartRuns::bulkCalls),
     FAST_LOOPS(SuitePartRuns::fastLoops),
     SNAPSHOTS(SuitePartRuns::snapshots),
-    /** Machines so large that data structures change their form, such as from an array to a hash table. */
-    SIZE_THRESHOLDS(SuitePartRuns::sizeThresholds);
+    /** Many processes and tags, on machines whose structures change their form within a few steps. */
+    TINY_THRESHOLDS(SuitePartRuns::tinyThresholds),
+    /** The same, for the store that keeps only some saved tags in memory. */
+    SPILLED_TAGS(SuitePartRuns::spilledTags),
+    /** Each run is a whole exhaustive search. */
+    BULK_SEARCH(SuitePartRuns::bulkSearch),
+    REAL_THRESHOLDS(SuitePartRuns::realThresholds);
 
     /** The seed for mutation testing. {@code check} has another by default, and so tests other runs. */
     public static final long SEED = 1;

@@ -15,8 +15,8 @@ import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
-import dev.pagetwin.checker.model.random.generate.Opening;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.random.generate.ThresholdOpenings;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Implementation;
@@ -32,6 +32,7 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -69,6 +70,17 @@ final class SuitePartRuns {
 
     /** The designs that differ from the reference only in where they keep the tags of swapped pages. */
     private static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
+
+    private static final Bounds SHARED_FOLIO = new Bounds(
+                    /* mms= */ 3,
+                    /* vas= */ 256,
+                    /* pages= */ 128,
+                    /* slots= */ 1,
+                    /* granules= */ 1,
+                    /* tags= */ 16,
+                    /* data= */ 16,
+                    Profile.DEFAULT)
+            .withOrder(7);
 
     private SuitePartRuns() {}
 
@@ -154,7 +166,6 @@ final class SuitePartRuns {
         runs.addReplaysAndRandomRuns(allowingSafeChoices(tracking, EVERY_PRESET), /* shortRuns= */ 200);
         runs.addScriptedRuns("large-folios", tracking, /* count= */ 40, LargeFolioMix::machine, LargeFolioMix::run);
         runs.addScriptedRuns("bulk-mix", tracking, /* count= */ 60, BulkMix::machine, BulkMix::run);
-        runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);
     }
 
     /** BulkMix takes snapshots itself. */
@@ -252,7 +263,7 @@ final class SuitePartRuns {
     // ---- scripted runs
 
     static void bulkCalls(SuiteRuns runs) {
-        runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 300, BulkMix::machine, BulkMix::run);
+        runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 200, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 20, BulkMix::withTagStorage, BulkMix::run);
         runs.addScriptedRuns("bulk-mix", ContpteDesign.MERGED, /* count= */ 20, BulkMix::withContpte, BulkMix::run);
         runs.addScriptedRuns(
@@ -261,19 +272,6 @@ final class SuitePartRuns {
                 /* count= */ 80,
                 BulkMix::machine,
                 SuitePartRuns::bulkMixWithoutLargeSwapIn);
-        runs.addScriptedRuns("bulk-edges", Reference.MTE, /* count= */ 120, BulkEdges::machine, BulkEdges::run);
-        for (Design store : STORES) {
-            runs.addScriptedRuns("bulk-edges", store, /* count= */ 30, BulkEdges::machine, BulkEdges::run);
-            addRunsThatGrowTheSlab(runs, store);
-        }
-        for (Design store : List.of(Reference.MTE, StoreDesign.SLAB)) {
-            runs.addScriptedRuns(
-                    "scattered-pages",
-                    store,
-                    /* count= */ 50,
-                    _ -> Opening.SCATTERED,
-                    (run, random) -> Opening.scatteredPages(random).ops().forEach(run::take));
-        }
     }
 
     /** SPARC's ADI restores tags PTE by PTE, so it may differ from the reference after a large folio is swapped in. */
@@ -282,18 +280,8 @@ final class SuitePartRuns {
         BulkMix.run(run.restrictedTo(isLargeSwapIn.negate()), random);
     }
 
-    /** A slab grows in chunks of 8 KB, which it lists in a table that starts with room for four. */
-    private static void addRunsThatGrowTheSlab(SuiteRuns runs, Design store) {
-        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 20, /* granules= */ 4096); // 5 chunks: the table grows
-        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 36, /* granules= */ 1024); // 3 chunks
-        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 80, /* granules= */ 256); // 2 chunks
-    }
-
     static void fastLoops(SuiteRuns runs) {
-        // The fast loop of swap-in asks the store whether a slot has saved tags. These two stores can answer that.
-        for (Design store : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
-            runs.addScriptedRuns("bulk-plain", store, /* count= */ 8, FastLoopCheck::machine, FastLoopCheck::run);
-        }
+        runs.addScriptedRuns("bulk-plain", Reference.MTE, /* count= */ 8, FastLoopCheck::machine, FastLoopCheck::run);
     }
 
     static void largeFolios(SuiteRuns runs) {
@@ -301,54 +289,58 @@ final class SuitePartRuns {
                 "large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
     }
 
-    static void sizeThresholds(SuiteRuns runs) {
-        addRunsThatSpillTags(runs);
-        addRunsWithFrameTagsInSlab(runs);
+    static void tinyThresholds(SuiteRuns runs) {
+        for (Design design : List.of(Reference.MTE, StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
+            runs.addScriptedRuns("tiny-thresholds", design, /* count= */ 70, BulkMix::crowded, BulkMix::run);
+        }
         runs.addScriptedRuns(
-                "many-ptes",
-                Reference.MTE,
-                /* count= */ 1,
-                SizeThresholdScripts::machineWithManyPtes,
-                (run, random) -> SizeThresholdScripts.sharingAndPinning(
-                                run.machine().bounds(), random)
-                        .forEach(run::take));
-        runs.addScriptedRuns(
-                "wide-counts",
-                Reference.MTE,
-                /* count= */ 1,
-                SizeThresholdScripts::machineWithLargeFolios,
-                (run, random) ->
-                        SizeThresholdScripts.sharingOfLargeFolio(random).forEach(run::take));
+                "bulk-stress", StoreDesign.COMPRESSED, /* count= */ 12, BulkStress::tinyMachine, BulkStress::run);
     }
 
-    /** {@link MteSpilled} lists its pages in memory in a queue, which has to grow if there are more than 16. */
-    private static void addRunsThatSpillTags(SuiteRuns runs) {
-        for (int pagesInMemory : List.of(0, 3, 24)) {
-            String constructorArguments = "(" + pagesInMemory + ")";
-            Design store = SuiteDesigns.load(MteSpilled.class, constructorArguments);
-            addBulkStress(runs, store, /* count= */ 2, /* pages= */ 80, /* granules= */ 4);
-            runs.addScriptedRuns("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
+    static void spilledTags(SuiteRuns runs) {
+        for (int pagesInMemory : List.of(0, 2, 4, 7)) {
+            Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
+            runs.addScriptedRuns("tiny-thresholds", store, /* count= */ 12, BulkMix::crowded, BulkMix::run);
+            runs.addScriptedRuns("bulk-stress", store, /* count= */ 6, BulkStress::tinyMachine, BulkStress::run);
         }
     }
 
-    /** Uses so many 64K pages that the tags of the page frames no longer fit in a flat array, and go to a slab. */
-    private static void addRunsWithFrameTagsInSlab(SuiteRuns runs) {
-        runs.addScriptedRuns(
-                "slab-of-tags",
-                Reference.MTE,
-                /* count= */ 8,
-                SizeThresholdScripts::machineWithTagsInSlab,
-                BulkMix::run);
-        runs.addScriptedRuns(
-                "slab-of-tags",
-                Reference.MTE,
-                /* count= */ 1,
-                BulkStress.machine(SizeThresholdScripts.FRAMES_FOR_SLAB, SizeThresholdScripts.GRANULES_64K),
-                BulkStress::run);
+    static void bulkSearch(SuiteRuns runs) {
+        Presets.members(Preset.BULK).forEach(preset -> runs.addSearch(preset, Reference.MTE));
     }
 
-    private static void addBulkStress(SuiteRuns runs, Design store, int count, int pages, int granules) {
-        runs.addScriptedRuns("bulk-stress", store, count, BulkStress.machine(pages, granules), BulkStress::run);
+    /** The real values have bugs of their own, such as an int for 64 bits. The stress runs of core mm have them too. */
+    static void realThresholds(SuiteRuns runs) {
+        for (Design store :
+                List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, SuiteDesigns.load(MteSpilled.class, "(24)"))) {
+            addBulkStress(runs, store, /* pages= */ 80, /* granules= */ 256);
+        }
+        addBulkStress(runs, StoreDesign.COMPRESSED, /* pages= */ 20, /* granules= */ 4096);
+        addBulkStress(runs, StoreDesign.COMPRESSED, /* pages= */ 36, /* granules= */ 1024);
+        runs.addScriptedRuns(
+                "wide-counts", Reference.MTE, /* count= */ 1, _ -> SHARED_FOLIO, (run, _) -> shareFolio(run));
+    }
+
+    /** Its refcount outgrows the field, and its PTEs fill more than a block. */
+    private static void shareFolio(LiveRun run) {
+        MmId mm = MmId.of(0);
+        int pages = 1 << SHARED_FOLIO.order();
+        Va va = Va.of(pages);
+        List.of(
+                        new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),
+                        new Large.Fault(mm, va, SHARED_FOLIO.order(), Pfn.of(0)),
+                        new Bulk.Fork(mm, MmId.of(1)),
+                        new Bulk.Munmap(mm, va, /* len= */ 1),
+                        new Bulk.Snapshot(),
+                        new Bulk.Munmap(mm, va.plus(1), /* len= */ 1),
+                        new Bulk.Fork(mm, MmId.of(2)),
+                        new Bulk.Snapshot())
+                .forEach(run::take);
+    }
+
+    private static void addBulkStress(SuiteRuns runs, Design store, int pages, int granules) {
+        runs.addScriptedRuns(
+                "bulk-stress", store, /* count= */ 1, BulkStress.machine(pages, granules), BulkStress::run);
     }
 
     /**
@@ -374,6 +366,12 @@ final class SuitePartRuns {
                     /* tags= */ 16,
                     /* data= */ 16,
                     RandomBulkCalls.randomSwapProfile(random));
+        }
+
+        static Bounds tinyMachine(RandomNumbers random) {
+            return machine(/* pages= */ 12, random.pick(ThresholdOpenings.GRANULES))
+                    .apply(random)
+                    .withThresholds(1 + random.nextInt(Bounds.MAX_THRESHOLDS));
         }
 
         static void run(LiveRun run, RandomNumbers random) {
@@ -456,27 +454,17 @@ final class SuitePartRuns {
             Pfn frame = Pfn.of(random.nextInt(MOST_PAGES));
             boolean mte = random.nextBoolean();
             run.take(new Mmap(MM, low, pages, Prot.RW, mte));
-            // The first page takes the slow path, which checks that the VMA allows the fault.
-            callAndExpectFastLoop(
-                    new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
+            run.take(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1));
             // Taking access away needs only the PTEs. Giving it back uses another loop, which also reads page flags.
             callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
             callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
             callAndExpectFastLoop(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
-            // The fast loops for swap handle only untagged pages.
-            if (!mte) {
-                SlotId slot = SlotId.of(random.nextInt(MOST_PAGES));
-                callAndExpectFastLoop(new Bulk.SwapOut(MM, high, pages, slot), FastLoop.SWAP_OUT, pages);
-                callAndExpectFastLoop(new Bulk.Mremap(MM, high, pages, pages, low), FastLoop.MOVE, pages);
-                callAndExpectFastLoop(new Bulk.SwapIn(MM, low, pages, frame), FastLoop.SWAP_IN, pages);
-                callAndExpectFastLoop(new Bulk.SwapOut(MM, low, pages, slot), FastLoop.SWAP_OUT, pages);
-                callAndExpectFastLoop(new Bulk.Swapoff(SwapDeviceId.FIRST, frame), FastLoop.SWAP_IN, pages);
-            }
-            // The range is now at high, unless the calls for swap have moved it back.
-            Va start = mte ? high : low;
+            run.take(new Bulk.SwapOut(MM, high, pages, SlotId.of(random.nextInt(MOST_PAGES))));
+            callAndExpectFastLoop(new Bulk.Mremap(MM, high, pages, pages, low), FastLoop.MOVE, pages);
+            run.take(new Bulk.SwapIn(MM, low, pages, frame));
             callAndExpectFastLoop(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
             callAndExpectFastLoop(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
-            unmapByMremapAndMunmap(start, pages, random);
+            unmapByMremapAndMunmap(low, pages, random);
         }
 
         private void unmapByMremapAndMunmap(Va start, int pages, RandomNumbers random) {

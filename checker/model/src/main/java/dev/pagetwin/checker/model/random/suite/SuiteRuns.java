@@ -1,8 +1,14 @@
 package dev.pagetwin.checker.model.random.suite;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.explore.Exploration;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -11,12 +17,15 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -108,6 +117,24 @@ final class SuiteRuns {
                 Cleanup.appendTo(run);
             }));
         }
+    }
+
+    /** The run searches a preset exhaustively, and then takes the steps of a failure, if there is one. */
+    void addSearch(Preset preset, Design design) {
+        runs.add(new PlannedRun(PlannedRun.Origin.EXHAUSTIVE, design, Compare.STATE, preset, MAX_STEPS, run -> {
+            Watchdog.beginStep(stuckFrame -> {
+                throw UnshrunkFailure.endlessInSearch(design, preset.bounds(), stuckFrame);
+            });
+            ExplorationResult result = Exploration.run(
+                    ExplorationSettings.wholePreset(preset, design, /* symmetry= */ false)
+                            .withTrustInSpecification(true),
+                    Options.defaults().withWorkers(1));
+            Objects.requireNonNullElse(result.failingSteps(), List.<Op>of()).forEach(run::take);
+            if (!result.isExhausted() && !run.hasFailed()) {
+                throw new Unsupported("the search of " + preset.name()
+                        + " has not passed; see pagetwin explore --preset " + preset.name());
+            }
+        }));
     }
 
     private static boolean mayDifferFromReference(Design design) {

@@ -28,17 +28,6 @@ class OpeningTest {
     }
 
     @Test
-    void scatteredPagesAreSetUpAsPlanned() throws NotApplicable {
-        for (int seed = 0; seed < 50; seed++) {
-            Opening opening = Opening.scatteredPages(RandomNumbers.of(seed));
-            LiveRun run = LiveRun.boot(Opening.SCATTERED, Reference.MTE, Compare.STATE);
-            for (Op op : opening.ops().subList(0, opening.ops().size() - 1)) {
-                assertThat(run.take(op)).as("%s of %s", op, opening).isTrue();
-            }
-        }
-    }
-
-    @Test
     void movedFoliosShowAFoldOfUnalignedFrames() throws NotApplicable {
         Design design = SeededBugs.named("fold-ignores-pfn-alignment").design();
         int failures = 0;

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.HuntReport;
+import dev.pagetwin.checker.model.report.OptimisedCodeReport;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -104,6 +105,7 @@ public final class Pages {
                 "nothing",
                 null,
                 CoreReport.NONE,
+                OptimisedCodeReport.NONE,
                 List.of("a note"),
                 List.of(),
                 new Coverage(),
